@@ -413,7 +413,7 @@ void core::on_datagram(const endpoint& from, packet& m, const step_context& step
     case message_kind::ping: return on_ping(from, std::get<ping>(body), step);
     case message_kind::ack: return on_datagram_ack(from, std::get<ack>(body), step);
     case message_kind::ping_request: return on_ping_request(from, std::get<ping_request>(body), step);
-    case message_kind::nack: return detector_.on_nack(from, std::get<nack>(body));
+    case message_kind::nack: roll_call_.on_nack(from); return detector_.on_nack(from, std::get<nack>(body));
     case message_kind::stranger: return on_stranger(from, std::get<stranger>(body), step);
     case message_kind::announce: return answer_announce(from, m.items, roster_, datagrams_, step);
     case message_kind::view_buckets:

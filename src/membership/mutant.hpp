@@ -33,6 +33,7 @@ enum class mutation : std::uint8_t {
   no_roll_call,              ///< only regular probes find the members of a mass failure
   roll_call_only_direct,     ///< a roll call asks no helpers
   roll_call_only_udp,        ///< a roll call ignores acks over streams
+  asks_failed_helpers,       ///< a roll call keeps asking helpers that no longer answer
   single_roll_call,          ///< no second roll call follows one that has found failures
   dead_helpers_count,        ///< local health stays poor although the silent helpers have failed
   gossips_when_cut_off,      ///< a node that was cut off gossips the failures of its suspects
@@ -74,11 +75,12 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
 
 /// `shortage_is_refusal` shows only if one member is slow while another has no file descriptors.
 /// tests/sim/shortage_test.cpp finds it. tests/membership/roll_call_test.cpp finds the others, which change only local
-/// health, or need hundreds of members to do harm.
+/// health, or do harm only rarely or among hundreds of members.
 [[nodiscard]] constexpr bool is_found_by_seeds(mutation which) noexcept {
   return which != mutation::shortage_is_refusal && which != mutation::nacks_counted_twice &&
          which != mutation::single_roll_call && which != mutation::dead_helpers_count &&
-         which != mutation::suspicions_stay_lost && which != mutation::verifies_without_ping;
+         which != mutation::suspicions_stay_lost && which != mutation::verifies_without_ping &&
+         which != mutation::asks_failed_helpers;
 }
 
 using detail::mutant;

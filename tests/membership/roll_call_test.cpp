@@ -67,6 +67,17 @@ TEST_CASE("a member that fails after it has answered a roll call is found by the
   });
 }
 
+TEST_CASE("a roll call stops asking helpers that have failed meanwhile", "[membership][roll_call]") {
+  check_rule(membership::mutation::asks_failed_helpers, 60, [](table& t) {
+    pass_with_survivors(t, 5, 15s);
+    const endpoint last_helper = make_peer(1).at;
+    t.receive(last_helper, membership::nack{});
+    t.pass(3s);
+    const auto asked = t.out.all<membership::ping_request>();
+    return std::count_if(asked.begin(), asked.end(), [&](const auto& one) { return one.to == last_helper; }) > 20;
+  });
+}
+
 TEST_CASE("local health is good again once a mass failure explains the silent helpers", "[membership][roll_call]") {
   check_rule(membership::mutation::dead_helpers_count, 20, [](table& t) {
     while (t.core.present() > 2) pass_with_survivors(t, 2, 50ms);

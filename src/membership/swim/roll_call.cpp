@@ -89,7 +89,18 @@ void roll_call::begin_pass(failure_detector& detector, stream_table& streams, co
   const bool is_spaced = pass_ > roll_sample_passes && pass_ < roll_last_pass;
   next_pass_at_ = step.now + (is_spaced ? full_pass_spacing(step.settings) : step.settings.probe_interval);
   const bool is_retry = pass_ != 1 && pass_ != roll_sample_passes + 1;
-  if (is_retry) open_streams(streams, step);
+  pass_helpers_.clear();
+  if (!is_retry) return;
+  if (!mutant(mutation::roll_call_only_direct)) choose_helpers();
+  open_streams(streams, step);
+}
+
+/// Prefers responsive helpers, since others may have failed after their own ack.
+void roll_call::choose_helpers() {
+  pass_helpers_ = helpers_;
+  if (mutant(mutation::asks_failed_helpers)) return;
+  std::erase_if(pass_helpers_, [&](const endpoint& helper) { return unresponsive_.contains(helper); });
+  if (pass_helpers_.empty()) pass_helpers_ = helpers_;
 }
 
 void roll_call::open_streams(stream_table& streams, const step_context& step) {
@@ -110,7 +121,6 @@ void roll_call::open_streams(stream_table& streams, const step_context& step) {
 
 std::vector<roll_call::call> roll_call::next_batch(datagram_channel& datagrams, const step_context& step) {
   const config& settings = step.settings;
-  const bool asks_helpers = pass_ % 2 == 0 && !helpers_.empty() && !mutant(mutation::roll_call_only_direct);
   const auto left_ms = static_cast<std::uint32_t>(settings.probe_timeout / std::chrono::milliseconds{1});
   std::vector<call> pings;
   for (; next_ping_ < entries_.size(); ++next_ping_) {
@@ -122,8 +132,9 @@ std::vector<roll_call::call> roll_call::next_batch(datagram_channel& datagrams, 
       return pings;
     }
     pings.push_back({row, first_sequence_ + static_cast<std::uint32_t>(next_ping_)});
-    if (!asks_helpers) continue;
-    const endpoint& helper = helpers_[static_cast<std::size_t>(step.random.below(helpers_.size()))];
+    if (pass_helpers_.empty()) continue;
+    const endpoint& helper = pass_helpers_[static_cast<std::size_t>(step.random.below(pass_helpers_.size()))];
+    unresponsive_.insert(helper);
     datagrams.send(helper, ping_request{pings.back().sequence, row->name(), row->tag(), left_ms}, step);
   }
   continues_at_ = std::max(next_pass_at_.value_or(step.now), step.now + settings.probe_timeout);
@@ -148,6 +159,7 @@ bool roll_call::accept(const ack& m) noexcept {
 }
 
 void roll_call::on_datagram_ack(const endpoint& from, const ack& m) {
+  unresponsive_.erase(from);
   if (accept(m)) helpers_.push_back(from);
 }
 
@@ -207,7 +219,8 @@ void roll_call::hash(detail::state_hash& into, time_point now) const {
   for (const entry& one : entries_) {
     into.add(one.id).add(one.addressee).add(one.incarnation).add(one.has_answered).add(one.had_stream);
   }
-  for (const endpoint& helper : helpers_) into.add(helper);
+  for (const endpoint& helper : helpers_) into.add(helper).add(unresponsive_.contains(helper));
+  for (const endpoint& helper : pass_helpers_) into.add(helper);
 }
 
 }  // namespace artillery::membership

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "membership/step_context.hpp"
@@ -35,6 +36,7 @@ public:
   /// Returns the ping for a stream that has opened to `who`, unless that member has answered meanwhile.
   [[nodiscard]] std::optional<call> call_to(const node_id& who, const member_table& members) const;
   void on_datagram_ack(const endpoint& from, const ack& m);
+  void on_nack(const endpoint& from) { unresponsive_.erase(from); }
   void on_stream_ack(const ack& m);
 
   /// True if most members are silent, or were within the longest suspicion. Suspects then may have had no chance to
@@ -61,14 +63,17 @@ private:
   [[nodiscard]] bool is_mass_failure() const noexcept;
   [[nodiscard]] bool is_majority_silent() const noexcept { return silent_ * 2 > entries_.size(); }
   void begin_pass(failure_detector& detector, stream_table& streams, const step_context& step);
+  void choose_helpers();
   void open_streams(stream_table& streams, const step_context& step);
   [[nodiscard]] std::vector<call> next_batch(datagram_channel& datagrams, const step_context& step);
   [[nodiscard]] actions finish(failure_detector& detector, const step_context& step);
 
   std::vector<entry> entries_;
-  std::uint32_t first_sequence_ = 0;  ///< all pings to an entry have this number plus its index
-  std::size_t silent_ = 0;            ///< entries without an answer, including those that have failed meanwhile
-  std::vector<endpoint> helpers_;     ///< senders of the acks that arrived as datagrams
+  std::uint32_t first_sequence_ = 0;    ///< all pings to an entry have this number plus its index
+  std::size_t silent_ = 0;              ///< entries without an answer, including those that have failed meanwhile
+  std::vector<endpoint> helpers_;       ///< senders of the acks that arrived as datagrams
+  std::set<endpoint> unresponsive_;     ///< helpers that have not answered their last request
+  std::vector<endpoint> pass_helpers_;  ///< those that the current pass asks
   std::size_t stream_acks_ = 0;
   std::uint32_t pass_ = 0;       ///< number of passes that have begun
   std::size_t next_ping_ = 0;    ///< index of an entry

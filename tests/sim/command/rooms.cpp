@@ -136,7 +136,7 @@ room membership() {
                      {"events_delivered", 120'000},
                      {"recovered", 12'000},
                      {"failed", 11'000},
-                     {"mass_deaths", 500},
+                     {"mass_deaths", 400},
                      {"deaths_detected", 950}},
           .describe = membership_drawn,
           .words = membership_words};
