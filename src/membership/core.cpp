@@ -608,12 +608,17 @@ void core::expire_probe(const step_context& step) {
 }
 
 void core::expire_roll_call(const step_context& step) {
-  const roll_call::actions due = roll_call_.expire(detector_, datagrams_, streams_, step);
-  for (const auto& [target, sequence] : due.pings) {
-    // These pings carry no news, since failed members would use up its transmissions.
-    datagram_writer writer = datagrams_.begin(make_ping(sequence, target->tag(), step));
-    add_accusation(writer, target);
-    datagrams_.send(target->at(), writer, step);
+  const roll_call::actions due = roll_call_.expire(detector_, datagrams_.budget(), streams_, step);
+  const auto left_ms = static_cast<std::uint32_t>(config_.probe_timeout / std::chrono::milliseconds{1});
+  // These datagrams carry no news, since failed members would use up its transmissions.
+  const auto send_call = [&](const endpoint& to, const message_body& body, const member_row* target) {
+    datagram_writer writer = datagrams_.begin(body);
+    if (!mutant(mutation::calls_hide_suspicion)) add_accusation(writer, target);
+    datagrams_.send(to, writer, step);
+  };
+  for (const auto& [target, sequence, helper] : due.pings) {
+    send_call(target->at(), make_ping(sequence, target->tag(), step), target);
+    if (!helper.is_none()) send_call(helper, ping_request{sequence, target->name(), target->tag(), left_ms}, target);
   }
   for (const node_id& id : due.failed) declare_failed(*roster_.table().find(id), step, false);
   // More members may have failed since they answered.

@@ -34,6 +34,7 @@ enum class mutation : std::uint8_t {
   roll_call_only_direct,     ///< a roll call asks no helpers
   roll_call_only_udp,        ///< a roll call ignores acks over streams
   asks_failed_helpers,       ///< a roll call keeps asking helpers that no longer answer
+  calls_hide_suspicion,      ///< the pings and requests of a roll call do not carry the suspicion
   single_roll_call,          ///< no second roll call follows one that has found failures
   dead_helpers_count,        ///< local health stays poor although the silent helpers have failed
   gossips_when_cut_off,      ///< a node that was cut off gossips the failures of its suspects

@@ -66,7 +66,7 @@ const member_row* roll_call::awaited(const entry& one, const member_table& membe
 
 // ---- passes ----
 
-roll_call::actions roll_call::expire(failure_detector& detector, datagram_channel& datagrams, stream_table& streams,
+roll_call::actions roll_call::expire(failure_detector& detector, const byte_budget& budget, stream_table& streams,
                                      const step_context& step) {
   if (!has_expired(continues_at_, step.now)) return {};
   if (next_ping_ == entries_.size()) {
@@ -79,7 +79,7 @@ roll_call::actions roll_call::expire(failure_detector& detector, datagram_channe
     if (!is_mass_failure() || pass_ == roll_last_pass || step.members.present() == 0) return finish(detector, step);
     begin_pass(detector, streams, step);
   }
-  return {.pings = next_batch(datagrams, step), .failed = {}};
+  return {.pings = next_batch(budget, step), .failed = {}};
 }
 
 void roll_call::begin_pass(failure_detector& detector, stream_table& streams, const step_context& step) {
@@ -119,14 +119,15 @@ void roll_call::open_streams(stream_table& streams, const step_context& step) {
   }
 }
 
-std::vector<roll_call::call> roll_call::next_batch(datagram_channel& datagrams, const step_context& step) {
+std::vector<roll_call::call> roll_call::next_batch(const byte_budget& budget, const step_context& step) {
   const config& settings = step.settings;
-  const auto left_ms = static_cast<std::uint32_t>(settings.probe_timeout / std::chrono::milliseconds{1});
   std::vector<call> pings;
   for (; next_ping_ < entries_.size(); ++next_ping_) {
-    const member_row* row = awaited(entries_[next_ping_], step.members);
-    if (row == nullptr) continue;
-    const bool has_room = datagrams.budget().allows_claims((pings.size() + 1) * datagram_size_least);
+    const member_row* row = step.members.find(entries_[next_ping_].id);
+    if (row == nullptr || !row->present()) continue;
+    // A suspect is called until it refutes, since gossip may have reached only failed members.
+    if (entries_[next_ping_].has_answered && row->standing.state == member_state::alive) continue;
+    const bool has_room = budget.allows_claims((pings.size() + 1) * datagram_size_least);
     if (pings.size() == roll_batch_max || !has_room) {
       continues_at_ = step.now + settings.probe_interval / roll_batches_per_interval;
       return pings;
@@ -135,7 +136,7 @@ std::vector<roll_call::call> roll_call::next_batch(datagram_channel& datagrams, 
     if (pass_helpers_.empty()) continue;
     const endpoint& helper = pass_helpers_[static_cast<std::size_t>(step.random.below(pass_helpers_.size()))];
     unresponsive_.insert(helper);
-    datagrams.send(helper, ping_request{pings.back().sequence, row->name(), row->tag(), left_ms}, step);
+    pings.back().helper = helper;
   }
   continues_at_ = std::max(next_pass_at_.value_or(step.now), step.now + settings.probe_timeout);
   return pings;

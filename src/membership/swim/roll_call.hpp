@@ -21,6 +21,7 @@ public:
   struct call {
     const member_row* target = nullptr;
     std::uint32_t sequence = 0;
+    endpoint helper = {};  ///< also gets a request to ping the target; not set: none
   };
   struct actions {
     std::vector<call> pings;
@@ -30,8 +31,8 @@ public:
 
   /// Starts a roll call, unless one is running.
   void start(failure_detector& detector, const step_context& step);
-  /// Continues the roll call. Sends its requests to helpers, and opens its streams.
-  [[nodiscard]] actions expire(failure_detector& detector, datagram_channel& datagrams, stream_table& streams,
+  /// Continues the roll call, and opens its streams.
+  [[nodiscard]] actions expire(failure_detector& detector, const byte_budget& budget, stream_table& streams,
                                const step_context& step);
   /// Returns the ping for a stream that has opened to `who`, unless that member has answered meanwhile.
   [[nodiscard]] std::optional<call> call_to(const node_id& who, const member_table& members) const;
@@ -65,7 +66,7 @@ private:
   void begin_pass(failure_detector& detector, stream_table& streams, const step_context& step);
   void choose_helpers();
   void open_streams(stream_table& streams, const step_context& step);
-  [[nodiscard]] std::vector<call> next_batch(datagram_channel& datagrams, const step_context& step);
+  [[nodiscard]] std::vector<call> next_batch(const byte_budget& budget, const step_context& step);
   [[nodiscard]] actions finish(failure_detector& detector, const step_context& step);
 
   std::vector<entry> entries_;
