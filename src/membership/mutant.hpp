@@ -81,7 +81,7 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
   return which != mutation::shortage_is_refusal && which != mutation::nacks_counted_twice &&
          which != mutation::single_roll_call && which != mutation::dead_helpers_count &&
          which != mutation::suspicions_stay_lost && which != mutation::verifies_without_ping &&
-         which != mutation::asks_failed_helpers;
+         which != mutation::asks_failed_helpers && which != mutation::calls_hide_suspicion;
 }
 
 using detail::mutant;

@@ -78,6 +78,20 @@ TEST_CASE("a roll call stops asking helpers that have failed meanwhile", "[membe
   });
 }
 
+TEST_CASE("a suspect that has answered a roll call still receives the suspicion", "[membership][roll_call]") {
+  check_rule(membership::mutation::calls_hide_suspicion, 60, [](table& t) {
+    pass_with_survivors(t, 2, 15s);
+    const peer suspect = make_peer(1);
+    t.receive(make_peer(2).at, membership::gossip{}, {suspect.claim(membership::member_state::suspect)});
+    pass_with_survivors(t, 2, 3s);  // gossip ends
+    t.pass(3s);
+    const auto asked = t.out.all<membership::ping_request>();
+    return std::any_of(asked.begin(), asked.end(), [&](const sent_datagram& one) {
+      return !one.message.items.claims.empty() && one.message.items.claims.front().about == suspect.id;
+    });
+  });
+}
+
 TEST_CASE("local health is good again once a mass failure explains the silent helpers", "[membership][roll_call]") {
   check_rule(membership::mutation::dead_helpers_count, 20, [](table& t) {
     while (t.core.present() > 2) pass_with_survivors(t, 2, 50ms);

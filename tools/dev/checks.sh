@@ -125,7 +125,7 @@ check_node_mutants() {
   done
   build/quick/tests/sim/command/artillery_mutants mutants views --mutant lease_ignores_slew --seeds-max 30 || status=1
   build/quick/tests/sim/command/artillery_mutants mutants membership --seeds-max "$mutant_seeds_max" \
-    --mutant={no_roll_call,roll_call_only_direct,roll_call_only_udp,calls_hide_suspicion,gossips_when_cut_off} || status=1
+    --mutant={no_roll_call,roll_call_only_direct,roll_call_only_udp,gossips_when_cut_off} || status=1
   ./dev build quick membership_checks
   build/quick/tests/sim/membership_checks '[roll_call]' || status=1
   # It also runs this many seeds without a mutant, and these are slow. Each mutant has a noted seed.
