@@ -32,7 +32,7 @@ duration exchange_interval(const step_context& step) noexcept {
 /// The present member at the other end of a stream. Until the peer has named itself, this is a guess by its address.
 const member_row* partner_of(const stream& to, const step_context& step) {
   const member_row* partner = to.who.is_none() ? step.members.present_at(to.peer) : step.members.find(to.who);
-  return partner != nullptr && partner->present() && !mutant(mutation::answers_as_of_now) ? partner : nullptr;
+  return partner != nullptr && partner->present() ? partner : nullptr;
 }
 
 }  // namespace
@@ -85,6 +85,7 @@ void state_exchange::send_view(stream& to, bool answer, const roster& known, con
   // The peer must receive all events that this node has sent since they met.
   const member_row* partner = partner_of(to, step);
   part.before_you = base_for(step.self.name(), partner != nullptr ? partner->sent_before : events.start_position());
+  if (mutant(mutation::answers_as_of_now)) part.before_you = base_for(step.self.name(), events.sent());
   part.entries.push_back({step.self.own_claim(), events.sent(), true});
   const bool settled = !streams.is_introducing();
   std::size_t size = size_estimate(step.self.published());
