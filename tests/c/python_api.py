@@ -16,7 +16,10 @@ PATIENCE = 60
 class Test(unittest.IsolatedAsyncioTestCase):
     async def node(self, **settings):
         asyncio.get_running_loop().slow_callback_duration = PATIENCE
-        return await self.enterAsyncContext(artillery.Node(discover=False, **settings))
+        node = artillery.Node(discover=False, **settings)
+        self.addCleanup(node.close)
+        await node.started()
+        return node
 
     async def event(self, node, kind):
         async with asyncio.timeout(PATIENCE):

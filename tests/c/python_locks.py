@@ -20,7 +20,10 @@ class Test(unittest.IsolatedAsyncioTestCase):
         await self.node.get("k", timeout=PATIENCE)
 
     async def start(self, **settings):
-        return await self.enterAsyncContext(artillery.Node(discover=False, **settings))
+        node = artillery.Node(discover=False, **settings)
+        self.addCleanup(node.close)
+        await node.started()
+        return node
 
     async def client(self):
         return await self.start(expect=0, seeds=[self.seed])
