@@ -573,7 +573,7 @@ class State(WithAgents):
         a, b = (PipedAgent(self, name, "--expect", "0", "--preset", "lan") for name in "ab")
         a.answer("state", "put", "k", "v")
         self.assert_fails(b.run("join"), 2, "SEED")
-        self.assert_fails(b.run("join", "--wait", "--timeout", "50ms"), 4, "no other member")
+        self.assert_fails(b.run("join", "--wait", "--timeout", "50ms"), 4, "has no seed")
         b.answer("join", a.address, "--wait", "--timeout", f"{TIMEOUT}s")
         self.assertEqual(self.entries(b), [("a", "k", "v")])
 
@@ -582,7 +582,7 @@ class State(WithAgents):
         file.write_text("forget-after = 7d")
         run(ARTILLERY, "config", "check", file)
         file.write_text("forget-after = 5ms")
-        self.assertRegex(run(ARTILLERY, "config", "check", file, codes=[2]).stderr, "--forget-after.*5 ?ms")
+        self.assertRegex(run(ARTILLERY, "config", "check", file, codes=[2]).stderr, ":1: forget_after is 5 ms.* to 365")
 
     def test_commands_find_an_agent_by_a_long_name_in_any_script(self):
         prefix, name = ["env", f"XDG_RUNTIME_DIR={self.scratch}", ARTILLERY], ["--name", "я" * 32]

@@ -177,7 +177,7 @@ void add_finding(CLI::App& app, agent_options& options) {
       ->expected(1)
       ->take_all();
   add_parsed_option(app, "--forget-after", options.forget_after, parse_lifetime,
-                    "a duration above 0, such as 10m, 12h, 7d",
+                    "60s (--preset local: 20s, wan: 410s) to 365d, such as 10m, 12h, 7d",
                     "How long failed and left members and their maps are remembered, the same at all agents; by "
                     "default set by --preset")
       ->type_name("DURATION");

@@ -70,7 +70,7 @@ exit_code run_state_write(const state_write_options& options) {
   }
   control::client client{options.common.socket_path()};
   json request{{"op", options.ttl ? "state_write_ttl" : "state_write"}};
-  if (options.ttl) request["ttl_ms"] = to_milliseconds(*options.ttl);
+  if (options.ttl) request["ttl_ms"] = std::chrono::ceil<std::chrono::milliseconds>(*options.ttl).count();
   (void)client.request(std::move(request), items, options.common.timeout);
   output::print(options.common.format, {{"applied", true}, {"keys", std::move(keys)}}, {});
   return exit_code::done;

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "byte_json.hpp"
 #include "command_line/program.hpp"
@@ -168,7 +169,11 @@ void list_problems(output::listing& listing, const json& status) {
   };
   if (status.contains("findings")) listing.add("health", health_line(status.at("findings")));
   for (const json& alarm : status.value("alarms", json::array())) add("alarm", alarm.get<std::string>());
+  bool has_private_chain = false;
   for (const json& each : status.value("findings", json::array())) {
+    // Each default node reports this, with the same long remedy.
+    if (field_text(each, "code") == "private_chain" && std::exchange(has_private_chain, true))
+      shown.insert(field_text(each, "text"));
     // The line of the chain's state has this agent's findings about a missing chain, with their possible causes.
     const bool is_in_state = !is_formed(status) && !each.value("remote", false);
     if (field_text(each, "severity") != "notice" && !is_in_state)
