@@ -7,6 +7,7 @@ artillery_library(membership
     messaging/queries.cpp messaging/user_events.cpp
     swim/disseminator.cpp swim/duplicate_ids.cpp swim/failure_detector.cpp swim/local_member.cpp swim/member_table.cpp
     swim/probe.cpp swim/roster.cpp swim/seed_list.cpp swim/state_exchange.cpp swim/suspicion.cpp swim/view_repair.cpp
+    swim/claim_screen.cpp swim/list_verifier.cpp
     swim/roll_call.cpp
     transport/address_monitor.cpp transport/datagram_channel.cpp transport/own_address.cpp transport/path_monitor.cpp
     transport/stream_table.cpp

@@ -1,4 +1,5 @@
 #include "artillery/membership/types.hpp"
+#include "membership/retention.hpp"
 #include "membership/wire/map_message.hpp"
 
 namespace artillery::membership {
@@ -99,7 +100,7 @@ std::string config::validate() const {
   c.unless(gossip_to_failed >= 0s && gossip_to_failed <= tombstone, "gossip_to_failed must be 0 to tombstone");
   c.unless(push_pull_interval >= 100ms && push_pull_interval <= 24h, "push_pull_interval must be 100 ms to 24 h");
   c.unless(reconnect_interval >= 100ms && reconnect_interval <= 24h, "reconnect_interval must be 100 ms to 24 h");
-  c.unless(tombstone >= probe_interval * 10 && tombstone <= 24h * 365,
+  c.unless(tombstone >= long_absence(*this) && tombstone <= tombstone_max,
            "tombstone must be at least 10 probe intervals and at most a year");
   c.unless(datagram_max >= datagram_size_least && datagram_max <= datagram_size_most,
            "datagram_max must be 508 to 8900");

@@ -4,6 +4,7 @@
 
 #include "base/assert.hpp"
 #include "membership/mutant.hpp"
+#include "membership/retention.hpp"
 #include "membership/swim/duplicate_ids.hpp"
 #include "membership/transport/datagram_room.hpp"
 
@@ -34,6 +35,7 @@ void core::start(const endpoint& at, time_point now, effects_type& out) {
   const step_context step = make_step(now, out);
   self_.start(config_, at);
   event_repair_.start(now);
+  verifier_.start(step);
   joining_.start(now);
   seeds_.retry_all(step);
   finish_input(step);
@@ -105,6 +107,7 @@ void core::expire(time_point now, effects_type& out) {
     streams_.close(late.number, step);
     on_stream_failed(late, step);
   }
+  for (const member_row* row : verifier_.expire(roster_.table(), step)) check_member(*row, step);
   exchange_.expire(streams_, step);
   if (const auto attempt = reconnector_.expire(step); attempt.target != nullptr) {
     if (present() == 0) detector_.cancel_checks();  // without members to probe, nothing else clears them
@@ -126,11 +129,19 @@ std::optional<time_point> core::next_deadline() const {
   const auto add = [&](const auto&... part) { (part.add_deadlines(first), ...); };
   add(streams_, fetches_, messages_, queries_, self_, roster_, detector_, exchange_, seeds_, reconnector_, leave_);
   maps_.add_deadlines(first);
+  verifier_.add_deadlines(first);
   gossip_.add_deadlines(first, config_);
   joining_.add_deadlines(first);
   roll_call_.add_deadlines(first);
   first.add(events_.next_deadline());
   return first.value();
+}
+
+/// Begins every input. The first one after a long pause may be any call of the user.
+step_context core::make_step(time_point now, effects_type& out) {
+  const step_context step{now, config_, self_, table(), random_, counters_, out, notices_};
+  if (now - ran_at_ >= long_absence(config_)) detect_pause(step);
+  return step;
 }
 
 /// Detects a pause: a timer that fires far too late means that this process was stopped or starved. What it missed
@@ -147,6 +158,7 @@ void core::detect_pause(const step_context& step) {
   if (late < config_.probe_interval) return;
   maps_.on_pause(step);
   step.out.deliver(paused{late});
+  if (verifier_.on_pause(late, roster_.table(), step)) detector_.cancel_checks();
   if (late < suspicion_timeout_min(config_.suspicion_mult, present() + 1, config_.probe_interval)) return;
   // After a pause as long as a suspicion, other members may have declared this node failed, and it may have missed
   // failures. So views are compared at once.
@@ -398,8 +410,10 @@ void core::on_message(const connection& from, bytes_view message, const step_con
 void core::on_datagram(const endpoint& from, packet& m, const step_context& step) {
   const message_body& body = m.body;
   const message_kind kind = kind_of(body);
+  const claim_source how = kind == message_kind::view_summary ? claim_source::exchange : claim_source::gossip;
+  const auto sender = m.items.claims.empty() ? claim_sender{} : claim_screen::sender_of(from, body, roster_, step);
   for (const claim& heard : m.items.claims) {
-    apply(heard, kind == message_kind::view_summary ? claim_source::exchange : claim_source::gossip, step);
+    receive_claim(heard, how, sender, step);
     if (!self_.is_running() || heard.facts == nullptr || heard.facts->at != from) continue;
     if (heard.state < member_state::failed) {
       check_twin(twin_of_sender(heard, step), step);
@@ -419,6 +433,7 @@ void core::on_datagram(const endpoint& from, packet& m, const step_context& step
     case message_kind::view_buckets:
       return view_repair::on_buckets(from, std::get<view_buckets>(body), datagrams_, step);
     case message_kind::view_summary:
+      verifier_.on_summary(std::get<view_summary>(body), roster_.table(), step);
       return view_repair_.on_summary(from, std::get<view_summary>(body), roster_, datagrams_, step);
     case message_kind::event_summary:
       return event_repair_.on_summary(from, std::get<event_summary>(body), events_, datagrams_, step);
@@ -613,7 +628,7 @@ void core::expire_roll_call(const step_context& step) {
   // These datagrams carry no news, since failed members would use up its transmissions.
   const auto send_call = [&](const endpoint& to, const message_body& body, const member_row* target) {
     datagram_writer writer = datagrams_.begin(body);
-    if (!mutant(mutation::calls_hide_suspicion)) add_accusation(writer, target);
+    if (!mutant(mutation::calls_hide_suspicion)) add_accusation(writer, target, step);
     datagrams_.send(to, writer, step);
   };
   for (const auto& [target, sequence, helper] : due.pings) {
@@ -626,7 +641,7 @@ void core::expire_roll_call(const step_context& step) {
   if (!due.has_contact || mutant(mutation::suspicions_stay_lost)) return;
   for (const member_row& row : table()) {
     const bool is_suspect = row.standing.state == member_state::suspect;
-    if (is_suspect && roster_.claim_about(row, self_).accuser == self_.name()) gossip_.add_claim(row.key);
+    if (is_suspect && roster_.claim_about(row, step).accuser == self_.name()) gossip_.add_claim(row.key);
   }
 }
 
@@ -638,7 +653,7 @@ void core::on_ping(const endpoint& from, const ping& m, const step_context& step
   const bool as_said = sender == nullptr || sender->facts->at == from;
   if (sender != nullptr) sender->other.hear_ping(as_said ? endpoint{} : from);
   datagram_writer writer = datagrams_.begin(make_ack(m.sequence, step, as_said ? endpoint{} : from));
-  const node_id included = add_accusation(writer, sender);
+  const node_id included = add_accusation(writer, sender, step);
   send_with_news(datagrams_.way_to(from), writer, included, step);
   if (sender != nullptr) compare(m.digests, from, step);
   maps_.on_check(sender, m.map_check, m.sequence, step);
@@ -673,12 +688,14 @@ void core::on_ack(const endpoint& from, const ack& m, const step_context& step) 
       if (checked->target == self_.id()) self_.on_twin_ack(checked->twin, step.now);
       return check_twin(confirm_twin(*checked, roster_.table(), step), step);
     }
+    list_verifier::on_ack(roster_.table().find(checked->target), checked->addressee);
     if (const member_row* row = table().find(checked->target)) {
       if (checked->farewell) leave_.on_ack(*row);
       publish_address(addresses_.on_observed(*row, m.seen_at, step), step);
     }
     compare(m.digests, from, step);
   } else if (const auto* probed = std::get_if<failure_detector::probe_success>(&answered)) {
+    list_verifier::on_ack(roster_.table().find(probed->target), detector_.current()->addressee);
     member_row* row = probed->is_detour ? roster_.table().find(probed->target) : nullptr;
     if (row != nullptr && row->present()) {
       paths_.on_detour(*row, step);
@@ -717,7 +734,7 @@ message_body core::plain_answer(const ping& m, const step_context& step) const {
 void core::send_ping(const connection& to, std::uint32_t sequence, std::uint32_t addressee, const member_row* target,
                      const step_context& step) {
   datagram_writer writer = datagrams_.begin(make_ping(sequence, addressee, step));
-  const node_id included = add_accusation(writer, target);
+  const node_id included = add_accusation(writer, target, step);
   // Others must learn of this process, too, if a later one uses its id.
   if (self_.has_rival()) writer.add(self_.own_claim());
   send_with_news(to, writer, included, step);
@@ -725,9 +742,9 @@ void core::send_ping(const connection& to, std::uint32_t sequence, std::uint32_t
 
 /// Lifeguard's buddy system: a ping or ack to a member that is suspected or declared failed here carries that claim, so
 /// that the member can refute it. Returns its id if the claim was added.
-node_id core::add_accusation(datagram_writer& writer, const member_row* receiver) const {
+node_id core::add_accusation(datagram_writer& writer, const member_row* receiver, const step_context& step) const {
   const bool is_accused = receiver != nullptr && receiver->standing.state != member_state::alive;
-  return is_accused && writer.add(roster_.claim_about(*receiver, self_)) ? receiver->key : node_id{};
+  return is_accused && writer.add(roster_.claim_about(*receiver, step)) ? receiver->key : node_id{};
 }
 
 /// Sends one ping now, besides the regular probe. The system chooses the source address: if members cannot reach the
@@ -754,6 +771,11 @@ void core::send_farewells(const step_context& step) {
 
 // ---- claims ----
 
+void core::receive_claim(claim heard, claim_source how, const claim_sender& sender, const step_context& step) {
+  verifier_.on_claim(heard, sender, roster_.table(), step);
+  if (screen_.admit(heard, sender, verifier_.has_just_returned(step.now), datagrams_, step)) apply(heard, how, step);
+}
+
 void core::apply(const claim& heard, claim_source how, const step_context& step) {
   if (heard.about == self_.id()) {
     const auto reaction = self_.on_claim(heard, config_, step.now, counters_);
@@ -767,6 +789,7 @@ void core::apply(const claim& heard, claim_source how, const step_context& step)
   switch (what) {
     case ruling::kind::ignore: return;
     case ruling::kind::confirm: return gossip_.add_claim(row->key);
+    case ruling::kind::contact: check_member(*row, step); return;
     case ruling::kind::insert: return insert_member(heard, next, how, step);
     case ruling::kind::restart: return restart_member(*row, heard, step);
     case ruling::kind::update: return update_member(*row, next, heard, step);
@@ -782,7 +805,8 @@ void core::insert_member(const claim& heard, const standing& first, claim_source
   const member_row* before = table().present_at(heard.facts->at);
   const node_id replaced = before == nullptr ? node_id{} : before->key;
   const bool due = counts_from_facts(1);
-  member_row& row = roster_.insert(heard, first, step.now);
+  member_row& row = roster_.insert(heard, first, step);
+  verifier_.on_added(row, step);
   row.due = due;
   events_.begin_life(row.key, heard.boot, heard.facts->events_sent);
   if (first.state != heard.state) gossip_.add_claim(row.key);  // the roster has corrected the claim
@@ -802,6 +826,7 @@ void core::restart_member(member_row& row, const claim& heard, const step_contex
   deliver(event_repair_.on_restart(row, events_), step);
   row.due = counts_from_facts(2);  // one of these may be the member itself
   roster_.restart(row, heard, step);
+  verifier_.on_changed(row, step);
   events_.begin_life(row.key, heard.boot, heard.facts == nullptr ? 0 : heard.facts->events_sent);
   gossip_.add_claim(row.key);
   if (!row.present()) return;
@@ -811,7 +836,8 @@ void core::restart_member(member_row& row, const claim& heard, const step_contex
 
 void core::update_member(member_row& row, const standing& next, const claim& heard, const step_context& step) {
   const bool was_gone = !row.present();
-  const auto change = roster_.update(row, next, heard, step.now);
+  const auto change = roster_.update(row, next, heard, step);
+  verifier_.on_changed(row, step);
   gossip_.add_claim(row.key);
   if (!row.present()) {
     event_repair_.on_member_gone(row, events_);
@@ -819,6 +845,7 @@ void core::update_member(member_row& row, const standing& next, const claim& hea
   } else if (was_gone) {
     event_repair_.on_member_back(row);
     on_joined(row, step);
+    if (roster_.may_have_forgotten()) screen_.report_absence(row, datagrams_, step);
     if (reconnector_.on_member_back(step)) streams_.open(stream_purpose::exchange, row.at(), step);
   }
   const bool is_alive = next.state == member_state::alive;
@@ -948,15 +975,18 @@ void core::on_push_pull(stream& by, const push_pull& m, const step_context& step
     by.introduces |= present() == 0;
     const claim& sender = m.entries.front().claim;
     if (!stream_table::verify_peer(by, sender.about, step)) return abort_stream(by, step);
-    apply(sender, *how, step);
+    by.sender = claim_screen::sender_of(sender.about, *how, roster_, step);
+    if (m.answer && m.joining) verifier_.on_unlisted(roster_.table(), step);
+    receive_claim(sender, *how, claim_sender{by.sender}, step);
     if (!roster_.admits(sender, config_)) return streams_.close(number, step);
     streams_.find(number)->introduced = true;
     streams_.find(number)->who = sender.about;
   }
   const bool introduces = streams_.is_introducing();
   const node_id partner = streams_.find(number)->who;
+  const claim_sender from = streams_.find(number)->sender;
   for (const push_pull_entry& entry : m.entries) {
-    apply(entry.claim, *how, step);
+    receive_claim(entry.claim, *how, from, step);
     const bool has_met = entry.claim.about == partner && !state_exchange::is_for_earlier_process(m, step);
     const std::uint64_t base = has_met ? m.before_you : entry.events_base;
     state_exchange::learn_base(entry, base, introduces, roster_.table(), events_, step);
@@ -1080,6 +1110,7 @@ std::uint64_t core::hash(time_point now) const {
   const auto add = [&](const auto&... part) { (part.hash(into, now), ...); };
   add(datagrams_, streams_, addresses_, events_, fetches_, messages_, queries_, maps_);
   add(self_, roster_, detector_, gossip_, view_repair_, exchange_, seeds_, reconnector_, leave_);
+  add(verifier_, screen_);
   joining_.hash(into, now);
   paths_.hash(into);
   roll_call_.hash(into, now);

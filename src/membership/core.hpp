@@ -17,10 +17,12 @@
 #include "membership/messaging/messages.hpp"
 #include "membership/messaging/queries.hpp"
 #include "membership/messaging/user_events.hpp"
+#include "membership/swim/claim_screen.hpp"
 #include "membership/swim/disseminator.hpp"
 #include "membership/swim/failure_detector.hpp"
 #include "membership/swim/join_progress.hpp"
 #include "membership/swim/leave_handshake.hpp"
+#include "membership/swim/list_verifier.hpp"
 #include "membership/swim/local_member.hpp"
 #include "membership/swim/reconnector.hpp"
 #include "membership/swim/roll_call.hpp"
@@ -157,9 +159,7 @@ public:
 
 private:
   // --- every input ---
-  [[nodiscard]] step_context make_step(time_point now, effects_type& out) noexcept {
-    return {now, config_, self_, table(), random_, counters_, out, notices_};
-  }
+  [[nodiscard]] step_context make_step(time_point now, effects_type& out);
   void detect_pause(const step_context& step);
   [[nodiscard]] time_point should_have_run(time_point now) const;
   void finish_input(const step_context& step);
@@ -193,12 +193,13 @@ private:
   [[nodiscard]] message_body plain_answer(const ping& m, const step_context& step) const;
   void send_ping(const connection& to, std::uint32_t sequence, std::uint32_t addressee, const member_row* target,
                  const step_context& step);
-  node_id add_accusation(datagram_writer& writer, const member_row* receiver) const;
+  node_id add_accusation(datagram_writer& writer, const member_row* receiver, const step_context& step) const;
   bool check_member(const member_row& row, const step_context& step);
   void check_twin(const std::optional<check>& what, const step_context& step);
   void send_farewells(const step_context& step);
 
   // --- claims ---
+  void receive_claim(claim heard, claim_source how, const claim_sender& sender, const step_context& step);
   void apply(const claim& heard, claim_source how, const step_context& step);
   void insert_member(const claim& heard, const standing& first, claim_source how, const step_context& step);
   void restart_member(member_row& row, const claim& heard, const step_context& step);
@@ -252,6 +253,8 @@ private:
   // swim/
   local_member self_;
   roster roster_;
+  list_verifier verifier_;
+  claim_screen screen_;
   failure_detector detector_;
   roll_call roll_call_;
   disseminator gossip_;

@@ -22,6 +22,27 @@ enum class mutation : std::uint8_t {
   believes_forgeries,        ///< any incarnation and any boot is accepted
   believes_any_cluster,      ///< datagrams of another cluster are accepted
   no_tombstones,             ///< failed and left members are forgotten at once
+  ignores_ages,              ///< a tombstone counts from its arrival
+  relists_undated,           ///< a tombstone without an age is accepted after it may have expired here
+  spreads_undated,           ///< a tombstone that arrived without an age is passed on
+  spreads_buried,            ///< expired failures are sent to members that ignore ages
+  withholds_buried,          ///< a new member does not learn of expired failures, so it cannot heal a partition
+  buries_newest_only,        ///< short-lived members displace the other side of a partition
+  searches_evenly,           ///< or they take most of the attempts to reach it
+  searches_rarely,           ///< a node without members searches no more often than any other
+  suspicion_revives,         ///< a suspicion makes a member present that failed long ago
+  spreads_unverified,        ///< members are passed on before they are verified
+  never_verifies,            ///< an ack does not verify a member
+  trusts_list_after_pause,   ///< a long pause starts no verification
+  trusts_old_failure,        ///< nor does the claim that this node failed long ago
+  trusts_when_forgotten,     ///< nor does a member that has forgotten this node
+  trusts_stopped_clock,      ///< ages are passed on although the clock did not count an absence
+  trusts_queued_claims,      ///< claims that waited during a pause count as new
+  trusts_absent_senders,     ///< unknown members are accepted from any sender
+  trusts_returned_senders,   ///< or from one that has just returned
+  trusts_other_sleepers,     ///< or from any member, just after this node has returned
+  hides_absence,             ///< a member that is back is not sent the length of its absence
+  drops_screened_members,    ///< an unknown member of such a sender is not asked for its claim
   no_refutation,             ///< a member does not refute a suspicion
   weak_refutation,           ///< a member refutes a suspicion without increasing its incarnation
   no_suspicion,              ///< a member that misses a probe is declared failed at once
@@ -77,7 +98,11 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
 /// `shortage_is_refusal` shows only if one member is slow while another has no file descriptors.
 /// tests/sim/shortage_test.cpp finds it. tests/membership/roll_call_test.cpp finds the others, which change only local
 /// health, or do harm only rarely or among hundreds of members.
+/// The rules against outdated lists back each other up. tests/membership/outdated_lists_test.cpp finds their mutants.
 [[nodiscard]] constexpr bool is_found_by_seeds(mutation which) noexcept {
+  if (which > mutation::ignores_ages && which <= mutation::drops_screened_members) {
+    return which == mutation::spreads_unverified || which == mutation::never_verifies;
+  }
   return which != mutation::shortage_is_refusal && which != mutation::nacks_counted_twice &&
          which != mutation::single_roll_call && which != mutation::dead_helpers_count &&
          which != mutation::suspicions_stay_lost && which != mutation::verifies_without_ping &&

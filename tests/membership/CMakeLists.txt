@@ -23,6 +23,7 @@ if(TARGET artillery_sim_membership)
       map_reader_test.cpp
       message_test.cpp
       other_address_test.cpp
+      outdated_lists_test.cpp
       own_address_test.cpp
       owners_test.cpp
       paper_lifeguard_test.cpp

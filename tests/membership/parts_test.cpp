@@ -13,7 +13,7 @@ using ruled = membership::ruling::kind;
 struct fixture {
   fixture() {
     self.start(settings, me.at);
-    members.insert(other.claim(), {.boot = other.boot}, step.now);
+    members.insert(other.claim(), {.boot = other.boot}, step);
   }
 
   bench::peer me = bench::make_peer(1);

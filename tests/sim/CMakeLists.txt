@@ -50,5 +50,6 @@ artillery_test(explore_swim_mutants TIER long
   LINKS artillery_mutated_membership)
 
 # Tests that the checks of the simulated membership can fail.
-artillery_test(membership_checks TIER long SOURCES membership_checks_test.cpp shortage_test.cpp ../membership/roll_call_test.cpp
+artillery_test(membership_checks TIER long
+  SOURCES membership_checks_test.cpp shortage_test.cpp ../membership/outdated_lists_test.cpp ../membership/roll_call_test.cpp
   LINKS artillery_mutated_membership TIMEOUT 300)

@@ -79,6 +79,9 @@ TEST_CASE("each check of the membership simulation detects its mutant", "[member
       trial{mutation::answers_counted_twice, "was answered twice"},
       trial{mutation::asks_everybody, "who was not asked"}, trial{mutation::ignores_groups, "for another group", none},
       trial{mutation::notices_suffice, "did not get the large event"},
+      // the fleet
+      trial{mutation::ignores_ages, "has not expired"}, trial{mutation::spreads_unverified, "is present again"},
+      trial{mutation::never_verifies, "stays unverified"},
       // messages that it sends
       trial{mutation::unbounded_datagrams, "sent a datagram of"}, trial{mutation::pushes_unspaced, "in a second"},
       trial{mutation::no_byte_limit, "over its cap"},

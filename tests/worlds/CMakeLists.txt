@@ -13,6 +13,7 @@ set(adapters "${PROJECT_SOURCE_DIR}/src/sim/protocols")
 
 artillery_world(membership
   SOURCES
+    membership/fleet.cpp membership/fleet_run.cpp
     membership/mass_failure.cpp
     membership/membership_bounds.cpp membership/membership_checkers.cpp membership/membership_liveness.cpp
     membership/membership_forgery.cpp ${adapters}/membership_host.cpp membership/membership_messages.cpp

@@ -344,11 +344,13 @@ struct config {
   /// that differ. If there are more than 32 members, the interval grows with the logarithm of their number.
   duration push_pull_interval = std::chrono::seconds{30};
   /// Time between two attempts to reach a failed member again. Each attempt sends a datagram to one failed member;
-  /// every fourth attempt also uses TCP. Of the members that failed longer ago than `tombstone`, the node remembers the
-  /// last 256. Every twelfth attempt is for one of these members. These attempts never end, so the cluster reunites
+  /// every fourth attempt also uses TCP. Of the members that failed longer ago than `tombstone`, the node remembers up
+  /// to 256. Every twelfth attempt is for one of these members. These attempts never end, so the cluster reunites
   /// after a network partition of any length.
   duration reconnect_interval = std::chrono::seconds{5};
   /// Time for which failed and left members are remembered, so that outdated messages do not add them again.
+  /// It counts from the departure, also at members that join later. Valid from ten probe intervals to a year. The node
+  /// logs a warning below the shortest safe value: 60 s for `lan()`, 410 s for `wan()`, 20 s for `local()`.
   duration tombstone = std::chrono::minutes{10};
   /// Maximum size of a datagram in bytes, from 508 to 8,900. Datagrams of more than 1,200 bytes are sent only to
   /// members that such datagrams reach, so you need not lower the value for a tunnel.

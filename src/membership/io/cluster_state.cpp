@@ -75,6 +75,7 @@ std::error_code cluster::state::on_start() {
     log(log_level::error, "invalid configuration: " + problem);
     return errc::invalid_configuration;
   }
+  problems_.check_tombstone(options);
   if (const auto error = open_both(options.bind, datagram_options_of(options))) {
     log(log_level::error, "cannot listen at " + to_string(options.bind) + ": " + error.message());
     return error;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "membership/retention.hpp"
+
 namespace artillery::membership {
 namespace {
 
@@ -26,6 +28,16 @@ problem_log::problem_log(const net::driver_base& network)
       silent_seeds_{silent_seed_over_after},
       misnamed_{silent_seed_over_after},
       incomplete_{incomplete_over_after} {}
+
+void problem_log::check_tombstone(const config& settings) const {
+  const duration safe = safe_tombstone_min(settings);
+  if (settings.tombstone >= safe) return;
+  const auto text = [](duration time) {
+    return std::to_string(std::chrono::ceil<std::chrono::milliseconds>(time).count()) + " ms";
+  };
+  warn("tombstone is " + text(settings.tombstone) +
+       ", so departed members may be listed as present again. With these timings, set it to at least " + text(safe));
+}
 
 void problem_log::log_incomplete(const member_map& map, std::size_t bytes_max, time_point now) {
   if (!incomplete_.is_news(map.owner, now)) return;

@@ -21,6 +21,8 @@ public:
   void log_silent_seed(const endpoint& at, const std::string& seed, time_point now);
   /// Logs why a node that is bound to `bind` cannot use the seed, if there is a reason.
   void check_seed(const endpoint& at, seed_kind kind, const endpoint& bind);
+  /// Logs a `tombstone` that is valid, but too short to be safe.
+  void check_tombstone(const config& settings) const;
   void log_foreign(const endpoint& at, time_point now);
   void log_conflict(const conflict& what);
   void log_misnamed(const misnamed_node& which, time_point now);

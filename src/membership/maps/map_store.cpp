@@ -276,7 +276,8 @@ void map_store::forget(std::uint64_t owner, const step_context& step) {
     forgotten_[owner] = {last.stamp, revision_, last.generation};
   replace(owner, nullptr, step);
   slots_.erase(owner);
-  if (forgotten_.size() <= step.settings.members_max) return;
+  constexpr std::size_t stamps_max = 256;
+  if (forgotten_.size() <= std::min(stamps_max + step.members.present(), step.settings.members_max)) return;
   forgotten_.erase(std::ranges::min_element(forgotten_, {}, [](const auto& each) { return each.second.revision; }));
 }
 
@@ -306,7 +307,7 @@ std::vector<map_head> map_store::differing(std::span<const std::uint32_t> theirs
   return heads;
 }
 
-/// The row alone does not suffice: at a new member, its time begins with the join.
+/// The row alone does not suffice: members before version 4 pass it on without its age.
 void map_store::add_absences(map_message& message, const step_context& step) const {
   const auto absent_ms = [&](std::uint64_t owner) -> std::uint64_t {
     const member_row* const row = owner_of_map(owner, step);

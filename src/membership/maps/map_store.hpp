@@ -95,7 +95,7 @@ private:
   void forget(std::uint64_t owner, const step_context& step);
 
   std::map<std::uint64_t, slot> slots_;
-  std::map<std::uint64_t, forgotten_map> forgotten_;  // at most `members_max`
+  std::map<std::uint64_t, forgotten_map> forgotten_;  // the latest ones
   std::map<std::uint64_t, map_head> refused_;         // only of listed members
   time_point next_expiry_ = no_expiry;                // no shown key expires earlier
   bucket_sums sums_{};

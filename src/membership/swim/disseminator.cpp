@@ -89,7 +89,7 @@ void disseminator::piggyback(datagram_writer& writer, std::uint32_t copies, cons
   const auto pack_claims = [&](std::size_t up_to) {
     claims_.offer([&](const node_id& id) {
       if (id == included) return true;
-      const auto what = news.claims.claim_about(id, step.self);
+      const auto what = news.claims.claim_to_spread(id, step);
       return !what || writer.add(*what, up_to);
     });
   };
@@ -173,7 +173,7 @@ void disseminator::send_to_group(content news, datagram_channel& datagrams, cons
     writer.add(item);
   };
   for (const node_id& id : std::exchange(group_claims_, {})) {
-    const auto what = news.claims.claim_about(id, step.self);
+    const auto what = news.claims.claim_to_spread(id, step);
     if (what && datagrams.budget().allows_claims(step.settings.datagram_max)) pack(*what);
   }
   for (const std::uint64_t place : std::exchange(group_events_, {})) {

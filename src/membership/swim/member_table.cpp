@@ -46,6 +46,16 @@ const member_row* member_table::present_at(const endpoint& at) const noexcept {
   return row == nullptr || row->at() != at ? nullptr : row;
 }
 
+const member_row* member_table::last_at(const endpoint& at) const noexcept {
+  const member_row* last = present_at(at);
+  if (last != nullptr) return last;
+  for (const node_id& id : not_alive_) {
+    const member_row* row = rows_.find(id);
+    if (row->at() == at && (last == nullptr || last->since < row->since)) last = row;
+  }
+  return last;
+}
+
 member_row& member_table::insert(const node_id& id, const standing& first, std::shared_ptr<const facts> what,
                                  time_point now) {
   ARTILLERY_INVARIANT(what != nullptr);
@@ -217,10 +227,21 @@ void member_table::hash(detail::state_hash& into, time_point now) const {
     row.round_trip.hash(into);
     row.path.hash(into, now);
     row.other.hash(into);
-    into.add(row.reached_at);
+    into.add(row.reached_at).add(row.unverified).add(row.pings_left);
+    if (row.unverified) into.add(row.unverified_since, now);
+    if (now < row.screened_until) into.add(row.screened_until, now).add(row.last_absence);
     into.add(row.twin).add(row.twin_told_at.has_value());
     if (!row.present()) into.add(row.since, now);  // the time is not used for present members
   }
+}
+
+bool ran_longer(const member_row* one, const member_row* other) noexcept {
+  // A boot is the time of day of a start. So this is the lifetime, but for an offset that all rows share.
+  const auto lifetime = [](const member_row* row) {
+    const auto started = static_cast<std::int64_t>(row->standing.boot / 1'000);
+    return std::pair{row->since.time_since_epoch() / std::chrono::milliseconds{1} - started, row->key};
+  };
+  return lifetime(one) > lifetime(other);
 }
 
 member to_member(const member_row& row) {

@@ -41,7 +41,7 @@ struct member_row {
   node_id key;
   membership::standing standing;
   std::shared_ptr<const membership::facts> facts;
-  time_point since;  ///< start of its present state
+  time_point since;  ///< start of its present state; of a departure, as its claim dates it
   membership::round_trip round_trip = {};
   datagram_path path = {};
   other_address other = {};
@@ -57,6 +57,13 @@ struct member_row {
   std::uint8_t shared_claims = 0;  ///< number of its own claims while another process published its address
   std::uint64_t twin = 0;          ///< boot of another running process with this id; 0: none is known
   std::optional<time_point> twin_told_at = {};  ///< when that was last reported
+  /// Other members must not learn of it from this node. If it is present, it has not answered since this node's long
+  /// absence. Otherwise, it may have departed long before `since`.
+  bool unverified = false;
+  time_point unverified_since = {};  ///< the latest time at which an unverified member has departed
+  std::uint8_t pings_left = 0;       ///< to verify it
+  duration last_absence = {};        ///< length of its last long absence
+  time_point screened_until = {};    ///< until then, its list may be from before that absence
 
   [[nodiscard]] bool present() const noexcept {
     return standing.state == member_state::alive || standing.state == member_state::suspect;
@@ -89,6 +96,9 @@ public:
   [[nodiscard]] member_row* present_at(const endpoint& at) noexcept {
     return const_cast<member_row*>(std::as_const(*this).present_at(at));
   }
+
+  /// The present member at that address, or else the one that departed from there last.
+  [[nodiscard]] const member_row* last_at(const endpoint& at) const noexcept;
 
   /// Another present member with the same name.
   [[nodiscard]] const member_row* namesake_of(const member_row& row) const noexcept;
@@ -174,6 +184,9 @@ private:
 
 /// The version of one member in a view summary.
 [[nodiscard]] std::uint32_t version_of(short_name name, const standing& standing) noexcept;
+
+/// Orders departed members by how long their processes ran.
+[[nodiscard]] bool ran_longer(const member_row* one, const member_row* other) noexcept;
 
 [[nodiscard]] member to_member(const member_row& row);
 

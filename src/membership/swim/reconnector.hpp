@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -21,11 +22,18 @@ public:
     if (!has_expired(reconnect_at_, step.now)) return {};
     reconnect_at_.reset();
     std::vector<const member_row*> failed_ones = step.members.gone_rows();
-    const bool searches = ++round_ % rounds_between_searches == 0;
+    // A node that has lost all members long ago is probably offline, and has nothing else to send.
+    const bool is_lost = step.members.present() == 0 && std::ranges::all_of(failed_ones, &member_row::buried);
+    const bool searches = ++round_ % rounds_between_searches == 0 || (is_lost && !mutant(mutation::searches_rarely));
     std::erase_if(failed_ones, [searches](const member_row* row) {
       return row->standing.state != member_state::failed || row->buried != searches;
     });
     if (failed_ones.empty() || mutant(mutation::no_reconnect)) return {};
+    const bool prefers = round_ % (2 * rounds_between_searches) == 0 && !mutant(mutation::searches_evenly);
+    if (prefers && failed_ones.size() > preferred_max) {
+      std::ranges::sort(failed_ones, ran_longer);
+      failed_ones.resize(preferred_max);
+    }
     const member_row& row = *failed_ones[static_cast<std::size_t>(step.random.below(failed_ones.size()))];
     return {&row, round_ % reconnects_per_exchange == 0};
   }
@@ -52,6 +60,8 @@ private:
   static constexpr std::uint32_t reconnects_per_exchange = 4;
   /// One in this many attempts contacts a member that failed long ago, and always uses TCP, too.
   static constexpr std::uint32_t rounds_between_searches = 3 * reconnects_per_exchange;
+  /// Every other search is among this many members that had run longest. Most of the others are jobs that crashed.
+  static constexpr std::size_t preferred_max = 8;
 
   std::optional<time_point> reconnect_at_;
   std::uint32_t round_ = 0;

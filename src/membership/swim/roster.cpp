@@ -1,10 +1,12 @@
 #include "membership/swim/roster.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "base/assert.hpp"
 #include "membership/mutant.hpp"
+#include "membership/retention.hpp"
 
 namespace artillery::membership {
 namespace {
@@ -50,13 +52,30 @@ duration tombstone_time(const config& settings) noexcept {
   return mutant(mutation::no_tombstones) ? settings.gossip_interval : settings.tombstone;
 }
 
+std::optional<time_point> departure_of(const claim& heard, time_point now) noexcept {
+  if (!heard.age) return std::nullopt;
+  return mutant(mutation::ignores_ages) ? now : now - *heard.age;
+}
+
+bool is_long_gone(const member_row& row, const step_context& step) noexcept {
+  return !row.present() && step.now - row.since >= long_absence(step.settings);
+}
+
+/// Moves the `kept` rows that are most likely beyond a partition to the front. Half of them are those that failed last.
+/// The others had run longest, so that any number of short-lived members does not displace them.
+void rank_buried(std::vector<member_row*>& failed, std::size_t kept) {
+  std::ranges::sort(failed, std::greater{}, [](const member_row* row) { return std::pair{row->since, row->key}; });
+  if (failed.size() <= kept || mutant(mutation::buries_newest_only)) return;
+  std::ranges::sort(failed.begin() + static_cast<std::ptrdiff_t>(kept / 2), failed.end(), ran_longer);
+}
+
 }  // namespace
 
 // ---- which claim wins ----
 
 ruling roster::weigh(const claim& heard, claim_source how, const step_context& step) {
   member_row* row = members_.find(heard.about);
-  if (row == nullptr) return weigh_unknown(heard, step);
+  if (row == nullptr) return weigh_unknown(heard, how, step);
   if (step.self.is_forged(heard, row->standing.boot)) {
     ++step.counted.refused_forged;
     return {};
@@ -81,6 +100,13 @@ ruling roster::weigh(const claim& heard, claim_source how, const step_context& s
     }
     return {suspicions_.confirm(row->key, heard.accuser) ? ruling::kind::confirm : ruling::kind::ignore, row};
   }
+  if (next == row->standing && row->unverified && !row->present()) {
+    date_departure(*row, std::min(row->since, departure_of(heard, step.now).value_or(row->since)), step);
+  }
+  if (next.state < member_state::failed && next.boot == row->standing.boot && row->buried) {
+    const bool revives = next.state == member_state::alive || mutant(mutation::suspicion_revives);
+    if (next <= row->standing || !revives) return {ruling::kind::contact, row};
+  }
   if (next <= row->standing) return {};
   if (!may_become(*row, heard, step.settings)) {
     ++step.counted.refused_by_application;
@@ -93,10 +119,20 @@ ruling roster::weigh(const claim& heard, claim_source how, const step_context& s
   return {ruling::kind::restart, row};
 }
 
-ruling roster::weigh_unknown(const claim& heard, const step_context& step) const {
+bool roster::wants_tombstone(const claim& heard, claim_source how, const config& settings) const {
+  const bool is_first_view = how == claim_source::introduction;
+  // Members before version 4 send no ages, and may pass a tombstone among themselves forever.
+  if (!heard.age) return !may_have_forgotten_ || mutant(mutation::relists_undated);
+  if (*heard.age < settings.tombstone) return true;
+  // A new member continues the search for members beyond a partition.
+  return is_first_view && heard.state == member_state::failed && members_.size() < settings.members_max / 2;
+}
+
+ruling roster::weigh_unknown(const claim& heard, claim_source how, const step_context& step) const {
   // A claim that an unknown member failed is useless, unless it comes with facts, as in a whole view. Then it keeps
   // outdated claims of other members from adding the failed one.
   if (heard.facts == nullptr) return {};
+  if (heard.state >= member_state::failed && !wants_tombstone(heard, how, step.settings)) return {};
   if (step.self.is_forged(heard, 0)) {
     ++step.counted.refused_forged;
     return {};
@@ -122,9 +158,22 @@ bool roster::admits(const claim& sender, const config& settings) const {
 
 // ---- changes ----
 
-member_row& roster::insert(const claim& heard, const standing& first, time_point now) {
+member_row& roster::insert(const claim& heard, const standing& first, const step_context& step) {
   ++revision_;
-  return members_.insert(heard.about, first, facts_of(heard, heard.facts), now);
+  member_row& row = members_.insert(heard.about, first, facts_of(heard, heard.facts), step.now);
+  if (heard.state < member_state::failed) return row;
+  row.unverified_since = step.now;
+  row.unverified = !heard.age && !mutant(mutation::spreads_undated);
+  date_departure(row, departure_of(heard, step.now).value_or(step.now), step);
+  row.buried = step.now - row.since >= step.settings.tombstone;
+  may_have_forgotten_ |= is_long_gone(row, step);
+  return row;
+}
+
+void roster::date_departure(member_row& row, time_point since, const step_context& step) {
+  row.since = row.unverified ? std::min(since, row.unverified_since) : since;
+  if (reap_at_)
+    reap_at_ = std::min(*reap_at_, std::max(step.now + duration{1}, row.since + tombstone_time(step.settings)));
 }
 
 void roster::restart(member_row& row, const claim& heard, const step_context& step) {
@@ -145,14 +194,24 @@ void roster::restart(member_row& row, const claim& heard, const step_context& st
   if (heard.facts != nullptr) members_.set_facts(row, facts_of(heard, heard.facts));
   members_.set_standing(row, {heard.boot, heard.incarnation, heard.state}, step.now);
   row.since = step.now;
+  if (!row.present()) date_departure(row, departure_of(heard, step.now).value_or(step.now), step);
   ++revision_;
 }
 
-roster::transition roster::update(member_row& row, const standing& next, const claim& heard, time_point now) {
+roster::transition roster::update(member_row& row, const standing& next, const claim& heard, const step_context& step) {
   const member_state before = row.standing.state;
   const bool was_gone = !row.present();
   suspicions_.end(row.key);
-  members_.set_standing(row, next, now);
+  if (next.state < member_state::failed && is_long_gone(row, step)) {
+    row.last_absence = step.now - row.since;
+    row.screened_until = step.now + safe_tombstone_min(step.settings);
+  }
+  const std::optional<time_point> buried_since = row.buried ? std::optional{row.since} : std::nullopt;
+  members_.set_standing(row, next, step.now);
+  if (!row.present()) {
+    date_departure(row, departure_of(heard, step.now).value_or(buried_since.value_or(row.since)), step);
+    row.buried = buried_since && step.now - row.since >= step.settings.tombstone;
+  }
   const bool changed = heard.facts != nullptr && !was_gone && says_other(*heard.facts, *row.facts);
   const auto said = facts_of(heard, heard.facts == nullptr ? row.facts : heard.facts);
   if (said->at != row.facts->at) {
@@ -240,19 +299,23 @@ claim accusation_of(const member_row& row, member_state state, const local_membe
           .facts = nullptr};
 }
 
-claim roster::claim_about(const member_row& row, const local_member& self) const {
-  claim c = accusation_of(row, row.standing.state, self);
+claim roster::claim_about(const member_row& row, const step_context& step) const {
+  claim c = accusation_of(row, row.standing.state, step.self);
+  if (!row.present() && !row.unverified) c.age = step.now - row.since;
   if (c.state == member_state::alive) c.facts = row.facts;
   if (c.state == member_state::left) c.reason = row.facts->reason;
   if (const suspicion* s = suspicions_.find(row.key)) c.accuser = s->accusers[s->had];
   return c;
 }
 
-std::optional<claim> roster::claim_about(const node_id& id, const local_member& self) const {
-  if (id == self.id()) return self.own_claim();
+std::optional<claim> roster::claim_to_spread(const node_id& id, const step_context& step) const {
+  if (id == step.self.id()) return step.self.own_claim();
   const member_row* row = members_.find(id);
   if (row == nullptr) return std::nullopt;
-  return claim_about(*row, self);
+  // The other claims have no facts, so members that do not know this one ignore them.
+  const bool has_facts = row->standing.state == member_state::alive;
+  if (row->unverified && has_facts && !mutant(mutation::spreads_unverified)) return std::nullopt;
+  return claim_about(*row, step);
 }
 
 // ---- tombstones ----
@@ -265,10 +328,10 @@ void roster::schedule(const step_context& step) {
     const bool expires = !row.present() && (!row.buried || row.standing.state == member_state::left);
     if (expires) first = std::min(first, row.since + tombstone_time(step.settings));
   }
-  reap_at_ = first;
+  reap_at_ = std::max(first, step.now + duration{1});
 }
 
-/// The members that failed last are only buried. They may be on the other side of a split, and both sides must find
+/// Some failed members are only buried. They may be on the other side of a split, and both sides must find
 /// each other again, however long it lasts.
 roster::reaped roster::reap(const step_context& step) {
   if (!has_expired(reap_at_, step.now)) return {};
@@ -283,9 +346,10 @@ roster::reaped roster::reap(const step_context& step) {
       failed.push_back(&row);
     }
   }
-  std::sort(failed.begin(), failed.end(), [](const auto* a, const auto* b) { return a->since > b->since; });
+  may_have_forgotten_ |= !failed.empty() || !result.forgotten.empty();
   // In a small table they leave room for other members.
   const std::size_t kept_max = std::min(buried_max, step.settings.members_max / 2);
+  rank_buried(failed, kept_max);
   for (std::size_t i = 0; i < failed.size(); ++i) {
     if (i >= kept_max) {
       result.forgotten.push_back(failed[i]->key);
@@ -318,7 +382,7 @@ void roster::check_invariants(const node_id& self, const config& settings) const
 void roster::hash(detail::state_hash& into, time_point now) const {
   members_.hash(into, now);
   suspicions_.hash(into, now);
-  into.add(reap_at_, now);
+  into.add(reap_at_, now).add(may_have_forgotten_);
 }
 
 }  // namespace artillery::membership

@@ -21,6 +21,7 @@ struct ruling {
   enum class kind : std::uint8_t {
     ignore,   ///< it is old, forged or refused
     confirm,  ///< it has confirmed a suspicion, and is passed on
+    contact,  ///< it lists a member as present that departed long ago; a ping lets that member refute
     insert,   ///< the member is unknown
     restart,  ///< it is about a later process under a known id
     update,   ///< it is a newer claim about the known process
@@ -51,9 +52,9 @@ public:
     bool has_new_facts = false;
   };
   [[nodiscard]] ruling weigh(const claim& heard, claim_source how, const step_context& step);
-  member_row& insert(const claim& heard, const standing& first, time_point now);
+  member_row& insert(const claim& heard, const standing& first, const step_context& step);
   void restart(member_row& row, const claim& heard, const step_context& step);
-  [[nodiscard]] transition update(member_row& row, const standing& next, const claim& heard, time_point now);
+  [[nodiscard]] transition update(member_row& row, const standing& next, const claim& heard, const step_context& step);
   void report_joined(member_row& row, const step_context& step);
   /// Reports the member's new state, and starts the timeout of a suspect.
   void enter_state(member_row& row, transition change, short_name accuser, const step_context& step);
@@ -64,9 +65,10 @@ public:
   [[nodiscard]] bool admits(const claim& sender, const config& settings) const;
 
   // --- outgoing claims ---
-  [[nodiscard]] claim claim_about(const member_row& row, const local_member& self) const;
-  /// Likewise for any id, including the own one. Returns none for an unknown member.
-  [[nodiscard]] std::optional<claim> claim_about(const node_id& id, const local_member& self) const;
+  [[nodiscard]] claim claim_about(const member_row& row, const step_context& step) const;
+  /// The claim for other members about any id, including the own one. Returns none for an unknown member, and if the
+  /// claim could add an unverified member to another list.
+  [[nodiscard]] std::optional<claim> claim_to_spread(const node_id& id, const step_context& step) const;
 
   // --- timeouts ---
   /// Returns a suspect that has not refuted in time, or null.
@@ -83,22 +85,24 @@ public:
     first.add(reap_at_);
     first.add(suspicions_.next_deadline());
   }
-  void postpone(duration by) noexcept {
-    postpone_timer(reap_at_, by);
-    suspicions_.postpone(by);
-  }
+  void postpone(duration by) noexcept { suspicions_.postpone(by); }
+  /// True once a tombstone has expired here, or an old one has arrived. An unknown member may then be a forgotten one.
+  [[nodiscard]] bool may_have_forgotten() const noexcept { return may_have_forgotten_; }
 
   [[nodiscard]] std::uint64_t revision() const noexcept { return revision_; }
   void check_invariants(const node_id& self, const config& settings) const;
   void hash(detail::state_hash& into, time_point now) const;
 
 private:
-  [[nodiscard]] ruling weigh_unknown(const claim& heard, const step_context& step) const;
+  [[nodiscard]] ruling weigh_unknown(const claim& heard, claim_source how, const step_context& step) const;
+  [[nodiscard]] bool wants_tombstone(const claim& heard, claim_source how, const config& settings) const;
+  void date_departure(member_row& row, time_point since, const step_context& step);
   void begin_suspicion(const member_row& row, short_name accuser, bool verifies, const step_context& step);
 
   member_table members_;
   suspicions suspicions_;
   std::optional<time_point> reap_at_;
+  bool may_have_forgotten_ = false;
   std::uint64_t revision_ = 0;  ///< influences no decision, and is not hashed
 };
 

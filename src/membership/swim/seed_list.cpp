@@ -193,7 +193,8 @@ void answer_announce(const endpoint& from, const items& with, const roster& know
   writer.add(step.self.own_claim());
   if (!datagrams.budget().allows_claims(step.settings.datagram_max)) return datagrams.send(from, writer, step);
   for (const member_row& row : step.members) {
-    if (row.standing.state == member_state::alive && !writer.add(known.claim_about(row, step.self))) break;
+    const auto what = row.standing.state == member_state::alive ? known.claim_to_spread(row.key, step) : std::nullopt;
+    if (what && !writer.add(*what)) break;
   }
   datagrams.send(from, writer, step);
 }

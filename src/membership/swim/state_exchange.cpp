@@ -32,7 +32,18 @@ duration exchange_interval(const step_context& step) noexcept {
 /// The present member at the other end of a stream. Until the peer has named itself, this is a guess by its address.
 const member_row* partner_of(const stream& to, const step_context& step) {
   const member_row* partner = to.who.is_none() ? step.members.present_at(to.peer) : step.members.find(to.who);
+  if (partner != nullptr && partner->unverified && to.who.is_none()) return nullptr;
   return partner != nullptr && partner->present() ? partner : nullptr;
+}
+
+/// True if a row belongs into the view that is sent on this stream. `peer` is the member at its other end, or a guess.
+bool is_sent_in_view(const member_row& row, const stream& to, const member_row* peer) noexcept {
+  if ((to.buckets >> bucket_of(row.name()) & 1U) == 0) return false;
+  if (&row == peer && (row.key == to.who || !row.present())) return true;  // the peer may have to refute this
+  if (!row.buried) return !row.unverified || mutant(mutation::spreads_unverified);
+  const bool is_new = to.joining && to.purpose == stream_purpose::serve && peer != nullptr;
+  if (!is_new || mutant(mutation::withholds_buried)) return false;
+  return peer->facts->version_newest >= messages_version_with_ages || mutant(mutation::spreads_buried);
 }
 
 }  // namespace
@@ -68,7 +79,8 @@ void state_exchange::on_buckets(stream& by, const view_buckets& m, const roster&
 void state_exchange::send_view(stream& to, bool answer, const roster& known, const user_events& events,
                                stream_table& streams, const step_context& step) {
   if (!answer) ++step.counted.push_pulls;
-  push_pull part{.joining = to.joining && !answer,
+  const bool may_be_forgotten = !to.joining && to.sender.is == claim_sender::status::unknown;
+  push_pull part{.joining = answer ? may_be_forgotten : to.joining,
                  .answer = answer,
                  .last = false,
                  .before_you = 0,
@@ -90,16 +102,18 @@ void state_exchange::send_view(stream& to, bool answer, const roster& known, con
   const bool settled = !streams.is_introducing();
   std::size_t size = size_estimate(step.self.published());
   const auto add_entry = [&](const member_row& row) {
-    push_pull_entry entry{known.claim_about(row, step.self), base_for(row.name(), events.base_of(row.key)),
+    push_pull_entry entry{known.claim_about(row, step), base_for(row.name(), events.base_of(row.key)),
                           row.due || settled};
     entry.claim.facts = row.facts;
+    if (!row.present() && row.unverified) entry.claim.age = claim_age_max;
     size += size_estimate(*row.facts);
     part.entries.push_back(std::move(entry));
   };
   // The first part lists a guessed partner, so that the peer can check the guess.
   const member_row* unlisted = answer ? nullptr : partner;
+  const member_row* peer = to.who.is_none() ? step.members.last_at(to.peer) : step.members.find(to.who);
   for (const member_row& row : step.members) {
-    if ((to.buckets >> bucket_of(row.name()) & 1U) == 0) continue;
+    if (!is_sent_in_view(row, to, peer)) continue;
     if (size >= push_pull_frame_size) {
       if (unlisted != nullptr) add_entry(*std::exchange(unlisted, nullptr));
       streams.send(to, part, step);

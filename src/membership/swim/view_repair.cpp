@@ -133,7 +133,7 @@ void view_repair::on_summary(const endpoint& from, const view_summary& m, const 
     if (name == step.self.name()) {
       what = step.self.own_claim();
     } else if (const member_row* row = step.members.find(name)) {
-      what = known.claim_about(*row, step.self);
+      what = known.claim_to_spread(row->key, step);
     }
     if (!what || writer.add(*what)) continue;
     datagrams.send(from, writer, step);

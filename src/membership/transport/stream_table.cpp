@@ -105,7 +105,7 @@ void stream_table::hash(detail::state_hash& into, time_point now) const {
   into.add(next_stream_).add(introducer_).add(streams_.size());
   for (const stream& s : streams_) {
     into.add(s.number).add(s.purpose).add(s.peer).add(s.deadline, now).add(s.up).add(s.greeted).add(s.spoken);
-    into.add(s.joining).add(s.introduces).add(s.introduced).add(s.who).add(s.buckets);
+    into.add(s.joining).add(s.introduces).add(s.introduced).add(s.who).add(s.buckets).add(s.sender.is);
   }
 }
 

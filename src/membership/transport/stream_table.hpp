@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "membership/step_context.hpp"
+#include "membership/swim/claim_sender.hpp"
 
 namespace artillery::membership {
 
@@ -44,6 +45,7 @@ struct stream {
   bucket_set buckets = all_buckets;  ///< of an exchange
   bool joining = false;              ///< of a push-pull: the member that asks knew no other
   bool introduces = false;           ///< of a push-pull: this node knew no other member when it began
+  claim_sender sender = {};          ///< of a push-pull: the peer, before its first part
 };
 
 /// The open streams: their numbers, limits, timeouts and frames. Opening or closing one invalidates pointers to all.

@@ -23,6 +23,7 @@ namespace artillery::membership {
 /// Newest version of membership's messages. A member publishes it in its facts. A kind of message is sent only to
 /// members that publish its version.
 inline constexpr std::uint8_t messages_version = 4;
+inline constexpr std::uint8_t messages_version_with_ages = 4;
 inline constexpr std::uint8_t messages_version_with_wrapped = 2;  ///< and `direct_query`
 inline constexpr std::uint8_t messages_version_with_maps = 3;
 
@@ -91,7 +92,11 @@ struct claim {
   short_name accuser;                              ///< who suspected it or declared it failed; none if alive
   std::shared_ptr<const membership::facts> facts;  ///< always set if alive; otherwise only in a push-pull
   std::string reason = {};                         ///< of a member that left: the reason that it gave; may be empty
+  /// Time since the member failed or left; none: unknown. It is sent in place of `accuser`.
+  std::optional<duration> age = {};
 };
+/// Highest `claim::age` (795 days), at which every tombstone has expired.
+inline constexpr std::chrono::milliseconds claim_age_max{(std::int64_t{1} << 36U) - 1};
 
 /// Reserved name that marks an event for a group. To members before version 3, that is a query to another member.
 inline constexpr short_name group_marker{0x7075'6f72'672d'6f74};
@@ -219,7 +224,7 @@ struct push_pull_entry {
 };
 /// One part of a view, or of some buckets of it. The first entry of the first part is the sender's own claim.
 struct push_pull {
-  bool joining = false;
+  bool joining = false;  ///< of a question: its sender knows no member; of an answer: its receiver was unknown
   bool answer = false;
   bool last = false;
   std::uint64_t before_you = 0;  ///< number of events that the sender had sent when it met the receiver

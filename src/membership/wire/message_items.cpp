@@ -1,5 +1,6 @@
 #include "membership/wire/message_items.hpp"
 
+#include <algorithm>
 #include <cereal/types/map.hpp>
 #include <cereal/types/string.hpp>
 #include <cereal/types/vector.hpp>
@@ -27,6 +28,15 @@ constexpr std::uint8_t item_notice = 0x02;  // only the payload's size follows, 
 constexpr std::uint8_t claim_state_mask = 0x03;
 constexpr std::uint8_t claim_has_facts = 0x04;
 constexpr std::uint8_t claim_bits = claim_state_mask | claim_has_facts;
+
+/// The upper 28 bits of an accuser that holds an age. Members before version 4 take it for the name of a member.
+constexpr std::uint64_t age_marker = std::uint64_t{0xA6E'D0FF} << 36U;
+constexpr auto age_mask = static_cast<std::uint64_t>(claim_age_max.count());
+
+std::uint64_t accuser_or_age(const claim& c) noexcept {
+  if (!c.age || c.state < member_state::failed) return c.accuser.value;
+  return age_marker | std::min(static_cast<std::uint64_t>(*c.age / std::chrono::milliseconds{1}), age_mask);
+}
 
 bool sound(const facts& f) noexcept {
   return !f.name.empty() && f.name.size() <= name_size_max && !f.at.is_none() && size_of(f.tags) <= tags_size_max &&
@@ -81,7 +91,7 @@ void put_claim(std::vector<std::byte>& buffer, const claim& c) {
   const bool has_facts = c.facts != nullptr;
   out.put(static_cast<std::uint8_t>(static_cast<unsigned>(c.state) | (has_facts ? claim_has_facts : 0U)));
   out.put(c.about).put(c.boot).put_varint(c.incarnation);
-  if (c.state != member_state::alive) out.put(c.accuser.value);
+  if (c.state != member_state::alive) out.put(accuser_or_age(c));
   if (c.state == member_state::left) out.put_sized(c.reason);
   if (has_facts) {
     output_archive archive{buffer};
@@ -98,6 +108,10 @@ claim take_claim(input_archive& archive, std::uint8_t head) {
   c.boot = in.take<std::uint64_t>();
   c.incarnation = in.take_varint();
   if (c.state != member_state::alive) c.accuser.value = in.take<std::uint64_t>();
+  if (c.state >= member_state::failed && (c.accuser.value & ~age_mask) == age_marker) {
+    c.age = std::chrono::milliseconds{static_cast<std::int64_t>(c.accuser.value & age_mask)};
+    c.accuser = {};
+  }
   if (c.state == member_state::left) c.reason = std::string{as_text(in.take_sized(leave_reason_size_max))};
   archive.check();
   if ((head & claim_has_facts) != 0) {

@@ -1,6 +1,7 @@
 artillery_tier(long)
 
-artillery_test(study_tests SOURCES membership_scale_test.cpp membership_study_test.cpp LINKS artillery_sim_membership)
+artillery_test(study_tests SOURCES fleet_churn_test.cpp membership_scale_test.cpp membership_study_test.cpp
+  LINKS artillery_sim_membership)
 
 # `./dev sim scale` and `./dev sim study`: measure membership in clusters of growing size, and under loss and with slow
 # members. The second also disables parts of the protocol. Parts without an option are disabled by mutants.

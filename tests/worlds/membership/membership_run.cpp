@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "worlds/membership/fleet_run.hpp"
 #include "worlds/membership/mass_failure.hpp"
 #include "worlds/membership/membership_forgery.hpp"
 #include "worlds/membership/membership_liveness.hpp"
@@ -386,7 +387,9 @@ membership_swarm membership_swarm_of(std::uint64_t seed, const run_options& opti
 }
 
 run_result run_membership_seed(std::uint64_t seed, const run_options& options) {
-  return run{seed, options}.result();
+  run_result result = run{seed, options}.result();
+  add_fleet_run(seed, options, result);
+  return result;
 }
 
 }  // namespace artillery::sim

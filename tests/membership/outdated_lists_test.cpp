@@ -1,0 +1,270 @@
+// The rules that keep departed members from returning. In a build with mutants, each scenario must fail with its own.
+#include <functional>
+
+#include "membership/mutant.hpp"
+#include "membership/retention.hpp"
+#include "recorder.hpp"
+
+namespace outdated_lists {
+namespace {
+
+using namespace bench;
+using membership::claim;
+using membership::mutation;
+using enum membership::member_state;
+
+claim entry_of(const peer& who, membership::member_state state, std::optional<duration> age = {}) {
+  claim entry = who.claim();
+  entry.state = state;
+  entry.age = age;
+  return entry;
+}
+
+/// A node with one other member, the server. Only the server answers pings.
+struct node_with_server : table {
+  node_with_server() {
+    meet(server);
+    live(15s);
+  }
+
+  void live(duration length) {
+    for (const time_point end = now + length; now < end;) {
+      out.clear();
+      pass(std::clamp<duration>(core.next_deadline().value_or(end) - now, 0s, end - now));
+      for (const sent_datagram& each : out.all<membership::ping>()) {
+        if (each.to == server.at) answer(each);
+        if (each.to == laptop.at) ++pings_to_laptop;
+      }
+    }
+  }
+  void gossip(const claim& what) { receive(server.at, membership::gossip{}, {what}); }
+  void bury(const peer& who) {
+    gossip(entry_of(who, failed, 599s));
+    live(2s);
+  }
+  void accuse_of_absence(duration age) {
+    gossip(
+        {.about = core.self().id, .boot = core.self().boot, .state = failed, .accuser = {}, .facts = {}, .age = age});
+  }
+
+  /// Receives a push-pull, and returns the answer. A sender without further `entries` is new.
+  membership::push_pull exchange(const claim& sender, const std::vector<claim>& entries = {}) {
+    membership::push_pull question{.joining = entries.empty(), .last = true, .entries = {{sender}}};
+    for (const claim& each : entries) question.entries.push_back({each});
+    std::vector<std::byte> frame;
+    membership::write_frame(frame, detail::cluster_tag("default"), true, question);
+    const connection stream = connection::stream(streams += 2, sender.facts->at);
+    out.clear();
+    core.link(stream, link_state::up, now, out);
+    core.receive(stream, frame, now, out);
+    const auto read = membership::read_frame(out.frames.at(0).second.view(), detail::cluster_tag("default"), true);
+    return std::get<membership::push_pull>(read.value.body);
+  }
+
+  /// True if a new member of that version can learn of `who` by push-pull, announce, repair or gossip.
+  bool spreads(const peer& who, std::uint8_t version = membership::messages_version) {
+    const peer added = make_peer(100 + streams);
+    claim own = added.claim();
+    own.facts = std::make_shared<membership::facts>(
+        membership::facts{.name = to_string(added.at), .at = added.at, .tags = {}, .version_newest = version});
+    std::vector<claim> sent;
+    for (const auto& entry : exchange(own).entries) sent.push_back(entry.claim);
+    receive(added.at, membership::announce{}, {own});
+    receive(added.at, membership::view_summary{.sender = membership::shorten(added.id),
+                                               .entries = {{membership::shorten(core.self().id)}}});
+    for (const auto& each : out.datagrams) std::ranges::copy(each.message.items.claims, std::back_inserter(sent));
+    return std::ranges::any_of(sent, [&](const claim& each) { return each.about == who.id && each.facts != nullptr; });
+  }
+  [[nodiscard]] bool lists(const peer& who) const {
+    const auto* row = core.table().find(who.id);
+    return row != nullptr && row->is_listed();
+  }
+
+  peer server = make_peer(1);
+  peer guest = make_peer(2);
+  peer laptop = make_peer(3);
+  std::uint64_t streams = 0;
+  std::size_t pings_to_laptop = 0;
+};
+
+void check_rule([[maybe_unused]] mutation mistake, const std::function<bool(node_with_server&)>& holds) {
+  node_with_server correct;
+  CHECK(holds(correct));
+#ifdef ARTILLERY_MUTANTS
+  node_with_server mutated;
+  detail::plant(mistake);
+  CHECK_FALSE(holds(mutated));
+  detail::plant(mutation::none);
+#endif
+}
+
+}  // namespace
+
+TEST_CASE("the presets keep departed members for a safe time", "[membership][outdated]") {
+  CHECK(safe_tombstone_min(membership::config::lan()) == 60s);
+  CHECK(safe_tombstone_min(membership::config::wan()) == 410s);
+  CHECK(safe_tombstone_min(membership::config::local()) == 20s);
+  CHECK(membership::config::wan().tombstone >= 410s);
+}
+
+TEST_CASE("a tombstone expires by the age with which it arrived", "[membership][outdated]") {
+  const auto state = GENERATE(failed, left);
+  check_rule(mutation::ignores_ages, [state](node_with_server& node) {
+    node.exchange(node.server.claim(), {entry_of(node.guest, state, 590s)});
+    node.live(9s);
+    const bool was_listed = node.lists(node.guest);
+    node.live(2s);
+    return was_listed && !node.lists(node.guest);
+  });
+}
+
+TEST_CASE("a tombstone of an older release is listed once, and not passed on", "[membership][outdated]") {
+  check_rule(mutation::spreads_undated, [](node_with_server& node) {
+    node.exchange(node.server.claim(), {entry_of(node.guest, left)});
+    return node.lists(node.guest) && !node.spreads(node.guest);
+  });
+  check_rule(mutation::relists_undated, [](node_with_server& node) {
+    node.exchange(node.server.claim(), {entry_of(node.guest, left)});
+    node.live(601s);
+    node.exchange(node.server.claim(), {entry_of(node.guest, left)});
+    return !node.lists(node.guest);
+  });
+}
+
+TEST_CASE("only new members that know ages inherit expired failures", "[membership][outdated]") {
+  check_rule(GENERATE(mutation::spreads_buried, mutation::withholds_buried), [](node_with_server& node) {
+    node.bury(node.guest);
+    return node.spreads(node.guest) && !node.spreads(node.guest, 3);
+  });
+}
+
+TEST_CASE("hundreds of crashed jobs do not displace a member beyond a partition", "[membership][outdated]") {
+  check_rule(GENERATE(mutation::buries_newest_only, mutation::searches_evenly), [](node_with_server& node) {
+    node.bury(node.laptop);
+    for (std::uint64_t i = 0; i < 300; ++i) {
+      node.gossip(entry_of({.id = {7, i}, .boot = 3'000'000'000, .at = node.guest.at}, failed, 599s));
+    }
+    node.live(2h);
+    return node.core.table().gone() == 256 && node.pings_to_laptop >= 3;
+  });
+}
+
+TEST_CASE("a suspicion does not revive a member that failed long ago", "[membership][outdated]") {
+  check_rule(mutation::suspicion_revives, [](node_with_server& node) {
+    node.bury(node.guest);
+    ++node.guest.incarnation;
+    node.gossip(node.guest.claim(suspect));
+    return !node.lists(node.guest);
+  });
+}
+
+TEST_CASE("after a long pause a node spreads only the members that answer", "[membership][outdated]") {
+  const auto mistake =
+      GENERATE(mutation::trusts_list_after_pause, mutation::spreads_unverified, mutation::never_verifies);
+  check_rule(mistake, [](node_with_server& node) {
+    node.meet(node.guest);
+    node.now += 1h;
+    REQUIRE_FALSE(node.core.broadcast("awake", {}, node.now, node.out));
+    node.live(1ms);
+    return !node.spreads(node.guest) && node.spreads(node.server);
+  });
+}
+
+TEST_CASE("a claim that waited in the socket during a pause is not spread", "[membership][outdated]") {
+  check_rule(mutation::trusts_queued_claims, [](node_with_server& node) {
+    node.now += 1h;
+    node.meet(node.guest);
+    return !node.spreads(node.guest);
+  });
+}
+
+TEST_CASE("a node whose clock stood still learns of its absence from other members", "[membership][outdated]") {
+  check_rule(mutation::trusts_old_failure, [](node_with_server& node) {
+    node.meet(node.guest);
+    node.accuse_of_absence(1h);
+    return !node.spreads(node.guest);
+  });
+  check_rule(mutation::trusts_when_forgotten, [](node_with_server& node) {
+    node.meet(node.guest);
+    node.receive(node.server.at,
+                 membership::view_summary{.sender = membership::shorten(node.server.id), .entries = {}});
+    return !node.spreads(node.guest);
+  });
+  check_rule(mutation::trusts_stopped_clock, [](node_with_server& node) {
+    node.gossip(entry_of(node.guest, left, 0s));
+    node.accuse_of_absence(1h);
+    return !node.spreads(node.guest);
+  });
+}
+
+TEST_CASE("a node whose clock counted its absence still passes tombstones on", "[membership][outdated]") {
+  node_with_server node;
+  node.gossip(entry_of(node.guest, left, 0s));
+  node.now += 5min;
+  node.accuse_of_absence(290s);
+  CHECK(node.spreads(node.guest));
+}
+
+TEST_CASE("a node that reaches itself at a failed member's address is not unknown", "[membership][outdated]") {
+  node_with_server node;
+  node.bury(node.guest);
+  const peer self{.id = node.core.self().id, .boot = node.core.self().boot, .at = node.self_at};
+  CHECK_FALSE(node.exchange(self.claim(), {node.server.claim()}).joining);
+}
+
+TEST_CASE("an unknown member in the list of a returning one must answer first", "[membership][outdated]") {
+  check_rule(GENERATE(mutation::trusts_returned_senders, mutation::drops_screened_members), [](node_with_server& node) {
+    node.bury(node.laptop);
+    ++node.laptop.incarnation;
+    node.meet(node.laptop);
+    node.exchange(node.laptop.claim(), {node.guest.claim()});
+    const bool was_listed = node.lists(node.guest);
+    for (const sent_datagram& each : node.out.all<membership::ping>()) {
+      if (each.to == node.guest.at) node.receive(each.to, membership::stranger{}, {node.guest.claim()});
+    }
+    return !was_listed && node.lists(node.guest);
+  });
+}
+
+TEST_CASE("a node that has just woken does not trust the list of another sleeper", "[membership][outdated]") {
+  const auto state = GENERATE(alive, left);
+  check_rule(mutation::trusts_other_sleepers, [state](node_with_server& node) {
+    node.now += 1h;
+    node.live(5s);
+    node.exchange(node.server.claim(), {entry_of(node.guest, state, 0s)});
+    return node.core.present() == 1 && !node.spreads(node.guest);
+  });
+}
+
+TEST_CASE("a member that returns with new tags is sent the length of its absence", "[membership][outdated]") {
+  check_rule(mutation::hides_absence, [](node_with_server& node) {
+    node.bury(node.laptop);
+    ++node.laptop.incarnation;
+    node.meet(node.laptop);
+    return std::ranges::any_of(node.out.datagrams, [&](const sent_datagram& each) {
+      const auto& claims = each.message.items.claims;
+      return each.to == node.laptop.at && !claims.empty() && claims.front().age == 601s;
+    });
+  });
+}
+
+TEST_CASE("a node that was offline for long searches in every reconnect interval", "[membership][outdated]") {
+  check_rule(mutation::searches_rarely, [](node_with_server& node) {
+    node.bury(node.laptop);
+    node.gossip(entry_of(node.server, left, 599s));
+    node.live(1min);
+    return node.pings_to_laptop >= 12;
+  });
+}
+
+TEST_CASE("a forgotten member adds only itself, and learns that it was unknown", "[membership][outdated]") {
+  const auto state = GENERATE(alive, suspect, failed, left);
+  check_rule(mutation::trusts_absent_senders, [state](node_with_server& node) {
+    node.bury(make_peer(4));
+    node.receive(node.laptop.at, membership::gossip{}, {node.guest.claim()});
+    const auto reply = node.exchange(node.laptop.claim(), {entry_of(node.guest, state, 0s)});
+    return reply.joining && node.lists(node.laptop) && !node.lists(node.guest);
+  });
+}
+
+}  // namespace outdated_lists
