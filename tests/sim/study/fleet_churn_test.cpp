@@ -111,7 +111,7 @@ TEST_CASE("a partition heals after one side was replaced many times, at new addr
   std::deque<sim::host> jobs;
   while (jobs.size() < 5) jobs.push_back(fleet.add({}, server));
   fleet.world().run_for(1min);
-  fleet.put_to_sleep(server, sim::fleet::sleep::offline, 5h);
+  fleet.put_to_sleep(server, sim::fleet::absence::offline, 5h);
   for (auto left = 300min; left > 0min; --left) {
     fleet.remove(jobs.front(), sim::fleet::departure::crash);
     jobs.pop_front();

@@ -88,11 +88,11 @@ void fleet::remove(host which, departure how) {
   });
 }
 
-void fleet::put_to_sleep(host which, sleep how, duration length) {
+void fleet::put_to_sleep(host which, absence how, duration length) {
   machines_[which].wakes_at = world_.now() + length;
-  if (how == sleep::frozen) machines_[which].clock_lag += length;
-  if (how != sleep::offline) world_.suspend(which, length);
-  if (how == sleep::stopped) return;
+  if (how == absence::frozen) machines_[which].clock_lag += length;
+  if (how != absence::offline) world_.suspend(which, length);
+  if (how == absence::stopped) return;
   connect(which, false);
   world_.schedule(world_.now() + length, [this, which] { connect(which, true); });
 }

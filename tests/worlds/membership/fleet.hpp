@@ -17,7 +17,7 @@ namespace artillery::sim {
 class fleet final : private membership_observer {
 public:
   enum class departure : std::uint8_t { leave, crash, power_off };
-  enum class sleep : std::uint8_t {
+  enum class absence : std::uint8_t {
     stopped,    ///< the clock runs, and messages wait
     suspended,  ///< the clock runs, and messages are lost
     frozen,     ///< the clock stands still, and messages are lost
@@ -30,7 +30,7 @@ public:
   /// Starts a new member. `contact` is its advisory seed.
   host add(membership::config settings, std::optional<host> contact);
   void remove(host which, departure how);
-  void put_to_sleep(host which, sleep how, duration length);
+  void put_to_sleep(host which, absence how, duration length);
   /// Changes the member's map, and broadcasts an event.
   void use(host which);
 

@@ -52,7 +52,7 @@ private:
   /// Half of the laptops wake at the same time, so that they meet each other's lists.
   void add_laptop() {
     const host laptop = fleet_.add(draw_settings(), server_);
-    const auto how = static_cast<fleet::sleep>(random_.below(4));
+    const auto how = static_cast<fleet::absence>(random_.below(4));
     const std::chrono::milliseconds from{random_.between(20'000, 120'000)};
     const std::chrono::milliseconds until{random_.chance(1, 2) ? 300'000 : random_.between(125'000, 360'000)};
     if (!has_sleeps_) return;
