@@ -78,6 +78,19 @@ TEST_CASE("nodes that host a replica must answer, too, even if they have failed"
         std::vector{voter_id(1), voter_id(2), voter_id(3), voter_id(4), voter_id(5)});
 }
 
+TEST_CASE("a spare that may have a copy must answer, even after membership has forgotten it", "[node][lives]") {
+  const chain_lives before{{spare(4, member_state::failed), spare(5, member_state::alive),
+                            spare(6, member_state::alive), spare(7, member_state::failed)},
+                           {voter_id(1), 9}};
+  copy_answers earlier{lost_chain(), before};
+  earlier.take(voter_id(5), "7 9");
+  earlier.take(voter_id(6), "none 5");
+  const chain_lives after{{spare(7, member_state::left)}, {voter_id(1), 9}};
+  copy_answers later{lost_chain(), after};
+  later.keep_forgotten(earlier, after);
+  CHECK(later.missing() == std::vector{voter_id(1), voter_id(2), voter_id(3), voter_id(4), voter_id(5)});
+}
+
 TEST_CASE("a node reports that it has no copy only if it serves none and has read its disk", "[node][lives]") {
   using replication::role;
   CHECK(copy_answers::answer_of(status_of(role::none, 0)) == "none 5");

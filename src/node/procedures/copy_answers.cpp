@@ -37,6 +37,16 @@ copy_answers::copy_answers(const replication::view& chain, const chain_lives& li
   for (const node_id& each : lives.possible_copies()) add(each);
 }
 
+void copy_answers::keep_forgotten(const copy_answers& earlier, const chain_lives& lives) {
+  if (earlier.epoch_ != epoch_) return;
+  for (const node_id& each : earlier.nodes_) {
+    const auto answer = earlier.has_copy_.find(each);
+    const bool may_have_copy = answer == earlier.has_copy_.end() || answer->second;
+    const bool is_forgotten = !lives.is_present(each) && !lives.is_gone(each);
+    if (may_have_copy && is_forgotten && std::ranges::find(nodes_, each) == nodes_.end()) nodes_.push_back(each);
+  }
+}
+
 void copy_answers::take(const node_id& from, std::string_view answer) {
   const bool has_none = answer == no_copy_in(epoch_);
   const bool is_elsewhere = !has_none && answer.starts_with("none ");

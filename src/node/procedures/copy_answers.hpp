@@ -29,6 +29,8 @@ public:
   [[nodiscard]] std::uint64_t epoch() const noexcept { return epoch_; }
   /// Returns the nodes that may hold objects of the chain, and so must answer.
   [[nodiscard]] const std::vector<node_id>& nodes() const noexcept { return nodes_; }
+  /// Adds the nodes that may have a copy according to `earlier`, and that membership has forgotten since.
+  void keep_forgotten(const copy_answers& earlier, const chain_lives& lives);
   void take(const node_id& from, std::string_view answer);
 
   [[nodiscard]] bool show_no_copy() const;

@@ -67,6 +67,7 @@ void loss_recovery::ask(const lost_copies& lost, node_step& step) {
 
 void loss_recovery::ask_for_copies(node_step& step) {
   copy_answers answers{step.newest_view(), step.lives};
+  if (last_answers_) answers.keep_forgotten(*last_answers_, step.lives);
   answers.take(step.settings.id, copy_answers::answer_of(step.facts.replica));
   if (answers.missing().empty()) return handle_copies(answers, step);
   step.act(action::ask_members{of_recovery, std::string{node_config::copy_topic},
@@ -94,6 +95,7 @@ void loss_recovery::handle_copies(const copy_answers& answers, node_step& step) 
   const replication::view& chain = step.newest_view();
   loss_.asks_at = step.now + loss_retry;
   step.wake_at(loss_.asks_at);
+  last_answers_ = answers;
   // One node is enough, and all of them know this one.
   if (answers.show_no_copy() && chain.replicas.front().id.node == step.settings.id)
     step.act(action::change_view{replication::view_change::restart(chain.epoch), return_max});

@@ -46,6 +46,7 @@ private:
 
   suspected_loss loss_;
   std::optional<inquiry> inquiry_;
+  std::optional<copy_answers> last_answers_;
   std::uint64_t restarted_from_ = 0;  ///< epoch of the last view from which the chain was to begin again
 };
 
