@@ -155,8 +155,15 @@ def busy_at_exit():
                 ready.set()
                 await asyncio.Future()
 
+    async def run_on():
+        await work(False)
+        await asyncio.wait(tasks)
+        tasks.clear()
+        gc.collect()
+
     daemon = threading.Thread(target=asyncio.run, args=[work(True)], daemon=True)
     atexit.register(daemon.join)  # runs after the node has stopped
+    asyncio.run(run_on())
     asyncio.run(work(False))
     assert all(one.cancelled() for one in tasks)
     daemon.start()

@@ -97,8 +97,9 @@ class Test(unittest.IsolatedAsyncioTestCase):
             return artillery.Node(discover=False, expect=3, timings="local", directory=f"{folder}/{name}",
                                   seeds=[one.address for one in seed.members()] if seed else [], log_level="error")
 
-        async with node("ann") as ann, node("bob", ann), node("eve", ann):
+        async with node("ann") as ann, node("bob", ann) as bob, node("eve", ann) as eve:
             await ann.put("k", "v", timeout=PATIENCE)
+            await asyncio.gather(bob.__aexit__(), eve.__aexit__())
         async with node("bob") as bob, node("eve", bob) as eve:  # without the node that ended last
             self.assertEqual((await eve.get("k", timeout=PATIENCE)).value, b"v")
 

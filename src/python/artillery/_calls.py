@@ -12,10 +12,18 @@ from collections.abc import Iterator
 from typing import Any
 
 from . import _library as c
-from ._errors import Status, error_for
+from ._errors import NotRunning, Status, error_for
 from ._values import event_of
 
 _LOG_LEVELS = (logging.DEBUG, logging.INFO, logging.WARNING, logging.ERROR)
+# Calls that only wait. Nothing is lost if the end of the node interrupts them.
+_WAITS = frozenset({"lock", "next_event", "owners_changed", "state_next", "wait_synced", "watch"})
+_interrupted_waits: weakref.WeakSet[BaseException] = weakref.WeakSet()
+
+
+def _is_worth_logging(line: logging.LogRecord) -> bool:
+    """Drops asyncio's report of an abandoned task that was only waiting when the program closed its node."""
+    return not (line.exc_info and isinstance(line.exc_info[1], NotRunning) and line.exc_info[1] in _interrupted_waits)
 
 
 class Outcome:
@@ -25,13 +33,21 @@ class Outcome:
         self._pointer = pointer
         self._free = c.library().artillery_result_free
         self.result: c.Result = pointer.contents
+        self.is_wait_at_close = False
 
     def __del__(self) -> None:
         self._free(self._pointer)
 
     def check(self) -> None:
         if self.result.status != Status.OK:
-            raise error_for(self.result.status, self.result.message.decode(errors="backslashreplace"))
+            raise self._error()
+
+    def _error(self) -> Exception:
+        error = error_for(self.result.status, self.result.message.decode(errors="backslashreplace"))
+        if self.is_wait_at_close:
+            _interrupted_waits.add(error)
+            logging.getLogger("asyncio").addFilter(_is_worth_logging)  # idempotent
+        return error
 
 
 def _destroy(node: ctypes.c_void_p) -> None:
@@ -64,6 +80,8 @@ class Calls:
         self._process = os.getpid()
         self._futures: dict[int, asyncio.Future[Outcome]] = {}
         self._urgent: weakref.WeakSet[asyncio.Future[Outcome]] = weakref.WeakSet()
+        self._waits: weakref.WeakSet[asyncio.Future[Outcome]] = weakref.WeakSet()
+        self._is_closed = False
         self._deferred: list[tuple[asyncio.Future[Outcome], Outcome]] | None = None
         self._descriptor: int = self._library.artillery_descriptor(self._node)
         self._loop.add_reader(self._descriptor, self._fetch)
@@ -101,6 +119,8 @@ class Calls:
         future = self._futures[call] = self._loop.create_future()
         if name in ("leave", "session_lost"):
             self._urgent.add(future)
+        if name in _WAITS:
+            self._waits.add(future)
         return call, future
 
     async def call(self, name: str, *arguments: object, **options: object) -> Outcome:
@@ -143,6 +163,7 @@ class Calls:
         if self._deferred is not None and future not in self._urgent:
             self._deferred.append((future, outcome))
         elif not future.done() and not self._loop.is_closed():
+            outcome.is_wait_at_close = self._is_closed and future in self._waits
             future.set_result(outcome)
 
     @contextlib.contextmanager
@@ -168,6 +189,7 @@ class Calls:
         """Stops the node. Any thread may call this. A forked child must not touch the loop, whose epoll it shares."""
         if os.getpid() != self._process:
             return
+        self._is_closed = True
         self.run("node_stop")
         try:
             is_at_loop = asyncio.get_running_loop() is self._loop

@@ -17,7 +17,7 @@ from ._closing import Closing
 from ._errors import Error, InvalidArgument, NotRunning, Status
 from ._exit import stop_with
 from ._health import Health, health_of
-from ._replicas import PrivateChainCheck, other_replicas
+from ._replicas import PrivateChainCheck
 from ._sessions import Lock, Opening, Session, open_with
 from ._state import SharedState
 from ._values import (STRONG, Change, Consistency, Data, Event, Member, Object, Page, Transaction, TransactionResult,
@@ -126,9 +126,9 @@ class Node:
         self._events = Stream(self._calls, "next_event")
         expect = 1 if settings.get("expect") is None else int(str(settings["expect"]))
         self._private_chain = PrivateChainCheck(self._calls) if expect == 1 else None
-        # A leave removes this replica from the view. After a restart, every majority of the voters must still include
-        # a replica of that view, so this many must stay.
-        self._replicas_to_stay = (expect + 1) // 2 if expect > 2 and settings.get("directory") else 0
+        # Leaves can shrink the view to one replica, whose disk a restart then needs. No node knows which others are
+        # about to end, so the rule depends only on the settings.
+        self._stays_in_view = expect > 1 and bool(settings.get("directory")) and b"store_objects=false" not in listed
         stop_with(self, self._calls)
 
     async def __aenter__(self) -> Node:
@@ -140,11 +140,14 @@ class Node:
         return self
 
     async def __aexit__(self, *details: object) -> None:
-        """Tries to leave for at most two seconds, and closes the node. A cancellation meanwhile closes it at once."""
+        """Tries to leave for at most two seconds, and closes the node. A cancellation meanwhile closes it at once.
+
+        A node that stores a shared chain on disk closes without leaving.
+        """
         try:
             if GeneratorExit not in details:  # a coroutine that is being destroyed cannot wait
                 with contextlib.suppress(Error, RuntimeError), self._calls.deferring_results():
-                    if len(other_replicas(self._calls)) >= self._replicas_to_stay:
+                    if not self._stays_in_view:
                         await asyncio.wait([self._calls.start("leave", to_bytes(b""))[1]], timeout=_LEAVING_TIME_MAX)
         finally:
             self.close()

@@ -9,7 +9,7 @@ from ._errors import Error, PrivateChainWarning
 from ._values import Member, MemberState, members_of
 
 
-def other_replicas(calls: Calls) -> list[Member]:
+def _other_replicas(calls: Calls) -> list[Member]:
     """Returns the other present members whose `expect` is above 0. Reserved tags identify them."""
     outcome = calls.read("members")
     return [one for one in members_of(outcome.result)
@@ -32,7 +32,7 @@ class PrivateChainCheck:
             self._follow(0)
 
     def _check(self) -> None:
-        if not self._has_warned and (others := other_replicas(self._calls)):
+        if not self._has_warned and (others := _other_replicas(self._calls)):
             warnings.warn(f"this node and {others[0].name} can both get the same lock: with expect=1, the default, a "
                           "node has a private chain. Give all nodes the same expect of 2 or more, or all but one "
                           "expect=0", PrivateChainWarning)
