@@ -107,7 +107,9 @@ void core::expire(time_point now, effects_type& out) {
     streams_.close(late.number, step);
     on_stream_failed(late, step);
   }
-  for (const member_row* row : verifier_.expire(roster_.table(), step)) check_member(*row, step);
+  for (const member_row* row : verifier_.expire(roster_.table(), detector_.free_checks(), step)) {
+    check_member(*row, step);
+  }
   exchange_.expire(streams_, step);
   if (const auto attempt = reconnector_.expire(step); attempt.target != nullptr) {
     if (present() == 0) detector_.cancel_checks();  // without members to probe, nothing else clears them
@@ -613,7 +615,7 @@ void core::expire_probe(const step_context& step) {
   if (!has_expired(detector_.interval_end(), step.now)) return;
   if (current && current->health_penalty() > 0) roll_call_.start(detector_, step);
   if (const member_row* row = detector_.end_probe(roster_.table(), step)) suspect(*row, step);
-  const member_row* target = detector_.start_probe(roster_.table(), step);
+  const member_row* target = detector_.start_probe(roster_.table(), step, verifier_.next_silent(table()));
   if (target == nullptr) return;
   send_ping(datagrams_.way_to(current->at), current->sequence, current->addressee, target, step);
   if (!current->elsewhere.is_none()) {

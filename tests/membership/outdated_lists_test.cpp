@@ -1,5 +1,6 @@
 // The rules that keep departed members from returning. In a build with mutants, each scenario must fail with its own.
 #include <functional>
+#include <set>
 
 #include "membership/mutant.hpp"
 #include "membership/retention.hpp"
@@ -34,6 +35,16 @@ struct node_with_server : table {
       for (const sent_datagram& each : out.all<membership::ping>()) {
         if (each.to == server.at) answer(each);
         if (each.to == laptop.at) ++pings_to_laptop;
+      }
+    }
+  }
+  /// Lets all members answer pings, except the `silent` ones.
+  void live_without(const std::set<endpoint>& silent, duration length) {
+    for (const time_point end = now + length; now < end;) {
+      out.clear();
+      pass(std::clamp<duration>(core.next_deadline().value_or(end) - now, 0s, end - now));
+      for (const sent_datagram& each : out.all<membership::ping>()) {
+        if (!silent.contains(each.to)) answer(each);
       }
     }
   }
@@ -168,6 +179,29 @@ TEST_CASE("after a long pause a node spreads only the members that answer", "[me
     node.live(1ms);
     return !node.spreads(node.guest) && node.spreads(node.server);
   });
+}
+
+TEST_CASE("a node with poor local health still pings every member of a long list", "[membership][outdated]") {
+  node_with_server node;
+  for (std::uint64_t i = 10; i < 210; ++i) node.meet(make_peer(i));
+  for (int pauses = 0; pauses < 8; ++pauses) {
+    node.now += 1h;
+    node.core.expire(node.now, node.out);
+  }
+  node.live_without({}, 40s);
+  const auto& rows = node.core.table();
+  CHECK(std::count_if(rows.begin(), rows.end(), [](const auto& row) { return row.unverified; }) == 0);
+}
+
+TEST_CASE("after a long pause a node first probes the members that stay silent", "[membership][outdated]") {
+  node_with_server node;
+  for (std::uint64_t i = 10; i < 110; ++i) node.meet(make_peer(i));
+  node.meet(node.guest);
+  node.meet(node.laptop);
+  node.now += 1h;
+  node.live_without({node.guest.at, node.laptop.at}, 20s);
+  CHECK(node.core.table().find(node.guest.id)->standing.state == suspect);
+  CHECK(node.core.table().find(node.laptop.id)->standing.state == suspect);
 }
 
 TEST_CASE("a claim that waited in the socket during a pause is not spread", "[membership][outdated]") {

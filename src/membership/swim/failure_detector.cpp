@@ -33,12 +33,13 @@ member_row* missed_target(const probe& what, member_table& members) {
 
 // ---- the probe ----
 
-const member_row* failure_detector::start_probe(member_table& members, const step_context& step) {
+const member_row* failure_detector::start_probe(member_table& members, const step_context& step,
+                                                const member_row* preferred) {
   const duration interval = awareness_.scale(step.settings.probe_interval);
   probe_at_ = step.now + interval;
   // Answers that took a whole interval are no longer expected. Those of a twin are not repeated, so they get more time.
   std::erase_if(checks_, [](check& c) { return c.twin == 0 || std::exchange(c.is_old, true); });
-  const member_row* target = ring_.next(members, step.random);
+  const member_row* target = preferred != nullptr ? preferred : ring_.next(members, step.random);
   if (target == nullptr) return nullptr;
   ++step.counted.probes;
   // With poor local health the timeout is longer, but the helpers always get a quarter of the interval.

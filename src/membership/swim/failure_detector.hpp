@@ -32,7 +32,8 @@ public:
 
   // --- the probe, in the order of its steps ---
   /// Begins an interval. Returns the member to ping, or null.
-  [[nodiscard]] const member_row* start_probe(member_table& members, const step_context& step);
+  [[nodiscard]] const member_row* start_probe(member_table& members, const step_context& step,
+                                              const member_row* preferred = nullptr);
   [[nodiscard]] const std::optional<probe>& current() const noexcept { return probe_; }
   [[nodiscard]] const std::optional<time_point>& interval_end() const noexcept { return probe_at_; }
   /// Chooses the probe's helpers once its ping has timed out. Returns the request for them.
@@ -59,6 +60,7 @@ public:
   [[nodiscard]] std::uint32_t add_farewell(const member_row& to, counters& counted);
   void cancel_twin_checks(const node_id& id, std::uint64_t boot);
   void cancel_checks() noexcept { checks_.clear(); }
+  [[nodiscard]] std::size_t free_checks() const noexcept { return checks_max - checks_.size(); }
 
   // --- answers ---
   struct probe_success {

@@ -11,7 +11,7 @@ namespace {
 /// Number of pings for an unverified member, one in each probe interval.
 constexpr std::uint8_t verifying_pings = 3;
 
-/// Most members that are pinged in one probe interval. They leave room for the failure detector's other checks.
+/// Most members that are pinged in one probe interval.
 constexpr std::size_t verified_at_a_time = 32;
 
 }  // namespace
@@ -90,7 +90,8 @@ void list_verifier::on_ack(member_row* row, std::uint32_t addressee) noexcept {
   row->unverified = false;
 }
 
-std::vector<const member_row*> list_verifier::expire(member_table& members, const step_context& step) {
+std::vector<const member_row*> list_verifier::expire(member_table& members, std::size_t pings_max,
+                                                     const step_context& step) {
   if (!has_expired(ping_at_, step.now)) return {};
   ping_at_.reset();
   std::vector<const member_row*> due;
@@ -100,13 +101,22 @@ std::vector<const member_row*> list_verifier::expire(member_table& members, cons
     if (row.present() && row.unverified && row.pings_left > 0) waiting.push_back(&row);
   }
   std::ranges::sort(waiting, {}, [](const member_row* row) { return std::pair{-row->pings_left, row->key}; });
-  waiting.resize(std::min(waiting.size(), verified_at_a_time));
+  if (!waiting.empty()) ping_at_ = step.now + step.settings.probe_interval;
+  waiting.resize(std::min({waiting.size(), verified_at_a_time, pings_max}));
   for (member_row* row : waiting) {
-    --row->pings_left;
+    if (--row->pings_left == 0) may_have_silent_ = true;
     due.push_back(row);
   }
-  if (!due.empty()) ping_at_ = step.now + step.settings.probe_interval;
   return due;
+}
+
+const member_row* list_verifier::next_silent(const member_table& members) noexcept {
+  if (!may_have_silent_) return nullptr;
+  for (const member_row& row : members) {
+    if (row.unverified && row.pings_left == 0 && row.standing.state == member_state::alive) return &row;
+  }
+  may_have_silent_ = false;
+  return nullptr;
 }
 
 void list_verifier::hash(detail::state_hash& into, time_point now) const {

@@ -33,8 +33,12 @@ public:
   void on_changed(member_row& row, const step_context& step);
   /// Handles the ack of the process with this `address_tag`.
   static void on_ack(member_row* row, std::uint32_t addressee) noexcept;
-  /// Returns the members to ping now. Those that never answer are left to the regular probes.
-  [[nodiscard]] std::vector<const member_row*> expire(member_table& members, const step_context& step);
+  /// Returns the members to ping now, at most `pings_max`.
+  [[nodiscard]] std::vector<const member_row*> expire(member_table& members, std::size_t pings_max,
+                                                      const step_context& step);
+  /// Returns a member that has answered no ping and is not suspected yet, or null. The next probe must go there: the
+  /// others may have forgotten it, so only this node can detect its departure.
+  [[nodiscard]] const member_row* next_silent(const member_table& members) noexcept;
 
   void add_deadlines(earliest_deadline& first) const noexcept { first.add(ping_at_); }
   void hash(detail::state_hash& into, time_point now) const;
@@ -44,8 +48,9 @@ private:
   void mark(member_row& row, time_point now, time_point ping_at);
 
   std::optional<time_point> ping_at_;
-  time_point woke_at_;       ///< end of the last long pause
-  duration pause_length_{};  ///< zero: there was none
+  time_point woke_at_;            ///< end of the last long pause
+  duration pause_length_{};       ///< zero: there was none
+  bool may_have_silent_ = false;  ///< saves a search for each probe
   cooldown returned_;
   cooldown accused_;   ///< many members report the same absence
   cooldown unlisted_;  ///< while it lasts, there is another reason why members do not list this node
