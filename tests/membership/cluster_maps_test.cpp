@@ -153,6 +153,12 @@ TEST_CASE_METHOD(scene, "a map that does not fit is marked, counted, and logged 
     CHECK(b.figure("membership.maps_incomplete") == 0);
   }
   CHECK(logged("Raise maps_bytes_max") == 1);
+
+  REQUIRE_FALSE(write(a, {{"k", std::string(2'000, 'v')}}));
+  CHECK(next(updates).map.status == map_status::incomplete);
+  a.cluster.async_leave(outcome{});
+  CHECK(next(updates).map.state == membership::member_state::left);
+  CHECK(b.figure("membership.maps_incomplete") == 0);
 }
 
 TEST_CASE_METHOD(scene, "shared state works before its cluster runs, and stays readable after it", "[cluster][maps]") {

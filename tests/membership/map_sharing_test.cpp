@@ -216,6 +216,31 @@ TEST_CASE("an owner that has started with an older file begins a new generation"
   CHECK(all.cluster.total(&membership::counters::maps_diverged) > 0);
 }
 
+TEST_CASE("an older file is detected although the keys could stem from later writes", "[membership][maps]") {
+  membership::config settings;
+  settings.map_file = "map";
+  settings.map_tombstones_max = 0;
+  sharing_members all{2, 1, settings};
+  for (const char* key : {"kept", "lost"}) {
+    all.put(0, key, 1);
+    all.converge(50ms);
+  }
+  const std::uint64_t generation = all.cluster.map_of(0, 1).generation();
+  all.world.isolate(0);
+  all.cluster.restart(0, sim::map_cluster::keeps::older_file);
+  SECTION("the lost version has another expiry") {
+    all.cluster.write(0, {{"lost", "x"}}, 1h);
+  }
+  SECTION("a later tombstone is collected") {
+    all.put(0, "new", 1);
+    all.cluster.write(0, {{"new"}});
+  }
+  all.world.run_for(200ms);
+  all.world.heal();
+  all.converge(5s);
+  CHECK(all.cluster.map_of(0, 1).generation() != generation);
+}
+
 TEST_CASE("the map of a running member evicts that of the longest absent one", "[membership][maps]") {
   membership::config settings;
   settings.maps_bytes_max = 2'500;

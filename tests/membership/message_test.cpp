@@ -474,11 +474,11 @@ TEST_CASE("a message about maps has the bytes that docs/internals/shared-state.m
 
 TEST_CASE("refusal and expiries follow the bytes of version 3 in a message about maps", "[membership][message]") {
   const time_point expiry{std::chrono::milliseconds{9}};
-  map_message message{
-      .deltas = {{.head = {.stamp = {3, 6}, .untimed = 2}, .entries = {{"a", "v", 5, expiry}, {"b", "v", 6}}}}};
+  map_message message{.deltas = {{.head = {.stamp = {3, 6}, .untimed = 2, .since_boot = 1},
+                                  .entries = {{"a", "v", 5, expiry}, {"b", "v", 6}}}}};
   std::vector<std::byte> buffer;
   write_frame(buffer, cluster, false, message);
-  const std::string expected = hex(buffer).replace(18, 2, "0a") + "0700000000000000020a00";
+  const std::string expected = hex(buffer).replace(18, 2, "0a") + "070000000000000002010a00";
   message.has_expiries = true;
   message.refused = 7;
   write_frame(buffer, cluster, false, message);

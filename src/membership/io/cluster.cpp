@@ -232,7 +232,7 @@ void cluster::visit_metrics(const metric_sink& visit) const {
   visit(detail::gauge("membership.maps_bytes", state_->seen.maps_weight(),
                       "Memory for the maps of other members; config::maps_bytes_max limits it"));
   visit(detail::gauge("membership.maps_incomplete", state_->maps->incomplete(),
-                      "Maps whose newest version does not fit into config::maps_bytes_max"));
+                      "Maps of present members whose newest version does not fit into config::maps_bytes_max"));
   state_->seen.counted().visit(visit);
   visit(detail::counter("membership.datagrams_unread", state_->datagrams_unread(), net::datagrams_unread_help));
   state_->visit_refused_datagrams(visit);

@@ -39,7 +39,7 @@ std::vector<member_map> map_service::maps() const {
 std::size_t map_service::incomplete() const {
   const std::lock_guard lock{mutex_};
   return static_cast<std::size_t>(
-      std::ranges::count_if(maps_, [](const auto& each) { return each.second.status == map_status::incomplete; }));
+      std::ranges::count_if(maps_, [](const auto& each) { return needs_more_memory(each.second); }));
 }
 
 bool map_service::publish(const member_map& map) {
@@ -54,7 +54,7 @@ bool map_service::publish(const member_map& map) {
     each->reader.on_map(map);
     serve(*each);
   }
-  return map.status == map_status::incomplete && before.status != map_status::incomplete;
+  return needs_more_memory(map) && !needs_more_memory(before);
 }
 
 // ---- subscriptions ----

@@ -19,6 +19,11 @@
 
 namespace artillery::membership {
 
+/// Whether a copy calls for a warning. Those of departed members do not, since they are evicted in normal operation.
+[[nodiscard]] inline bool needs_more_memory(const member_map& map) noexcept {
+  return map.status == map_status::incomplete && map.state < member_state::failed;
+}
+
 /// One subscription, and its waiting calls.
 struct map_stream {
   explicit map_stream(std::string prefix) : reader{std::move(prefix)} {}
@@ -59,7 +64,7 @@ public:
   // --- on the strand, for the driver ---
   /// `to_core` is used until `close`.
   void start(writer to_core);
-  /// Returns true if that map has just become incomplete.
+  /// Returns true if `needs_more_memory` has just become true for that map.
   bool publish(const member_map& map);
   void finish_write(std::uint64_t call, std::error_code error) { writing_.complete(call, error); }
   /// The core will not report the writes that it has.

@@ -43,7 +43,7 @@ void problem_log::log_incomplete(const member_map& map, std::size_t bytes_max, t
   if (!incomplete_.is_news(map.owner, now)) return;
   warn("the map of " + map.name + " (" + to_short_string(map.owner) +
        ") is incomplete here: its newest version does not fit into the " + std::to_string(bytes_max) +
-       " bytes for all maps. Raise maps_bytes_max, erase keys, or forget members that are gone");
+       " bytes for all maps. Raise maps_bytes_max, or erase keys");
 }
 
 void problem_log::log_silent_seed(const endpoint& at, const std::string& seed, time_point now) {

@@ -61,6 +61,7 @@ enum class map_mutation : std::uint8_t {
   delays_every_leave,        ///< a leave waits, although nothing was written
   leave_waits_too_long,      ///< a leave waits for the join until `leave_timeout`
   drops_early_events,        ///< broadcasts from before the join do not count as undelivered
+  skips_events_of_others,    ///< a lone member begins after the events that a group of new ones has
   hides_undelivered,         ///< a leave that reached nobody is not reported
   leaves_without_hand_over,  ///< a member leaves before another one has its last write
 };

@@ -135,8 +135,9 @@ bool map_store::goes_back(const versioned_map& next, const step_context& step) c
   if (head.stamp.boot == last.stamp.boot || head.generation == head.stamp.boot) return false;
   if (!shares_expiry_with(owner_of_map(head.owner, step), step) || mutant(map_mutation::takes_rollbacks)) return false;
   if (head.generation != last.generation) return head.generation < last.generation;
-  const versioned_map* const held = find(head.owner);
-  return held == nullptr ? head.stamp.version < last.stamp.version : !next.descends_from(*held);
+  if (head.stamp.version - head.since_boot < last.stamp.version) return true;
+  const versioned_map* const held = find(head.owner);  // this node may have missed the boot that went back
+  return held != nullptr && !next.descends_from(*held);
 }
 
 bool map_store::refuses(const map_head& offered) const noexcept {

@@ -58,13 +58,14 @@ std::error_code versioned_map::write(std::span<const map_change> changes, time_p
   next.merge(fresh);
   if (!is_within_limits(next)) return errc::map_full;
   entries_ = std::move(next);
-  ++head_.stamp.version;
+  add_version();
   head_.weight = entries_.live().weight();
   return {};
 }
 
 void versioned_map::erase_expired(time_point now) {
-  bury_expired(entries_, now, ++head_.stamp.version);
+  add_version();
+  bury_expired(entries_, now, head_.stamp.version);
   head_.weight = entries_.live().weight();
 }
 

@@ -26,11 +26,12 @@ public:
   /// Begins the generation of this process with the present keys, as one version.
   void renew_generation() noexcept {
     head_.generation = head_.stamp.boot;
-    ++head_.stamp.version;
+    add_version();
   }
   /// Continues the generation in another process.
   void restamp(std::uint64_t owner, std::uint64_t boot) noexcept {
     head_.owner = owner;
+    if (head_.stamp.boot != boot) head_.since_boot = 0;
     head_.stamp.boot = boot;
   }
 
@@ -57,6 +58,11 @@ public:
   }
 
 private:
+  void add_version() noexcept {
+    ++head_.stamp.version;
+    ++head_.since_boot;
+  }
+
   map_head head_;
   std::uint64_t collected_ = 0;
   entry_list entries_;

@@ -78,6 +78,12 @@ std::uint64_t user_events::start_position() const noexcept {
   return sent_ - std::min(sent_ - std::max(restamped_, offered_after_.value_or(sent_)), sequence_jump_max / 8);
 }
 
+std::uint64_t user_events::start_position_of(const node_id& id) const noexcept {
+  const origin_row* const found = origins_.find(id);
+  if (found == nullptr) return 0;
+  return is_first_search_ ? found->start : found->base;
+}
+
 void user_events::raise_sent(std::uint64_t number) noexcept {
   if (number > sent_ && number - sent_ <= sequence_jump_max) sent_ = number;
 }
@@ -152,7 +158,7 @@ void user_events::begin_life(const node_id& id, std::uint64_t boot, std::uint64_
   origins_.erase(id);
   if (events_sent == 0) return;
   origin_row& o = origin(id, boot);
-  o.base = events_sent;
+  o.start = o.base = events_sent;
   o.known = events_sent;
 }
 
@@ -164,7 +170,7 @@ void user_events::adopt_base(const node_id& id, std::uint64_t boot, std::uint64_
   if (base == 0 && origins_.find(id) == nullptr) return;
   origin_row& o = origin(id, boot);
   if (o.boot != boot || !o.untouched || base == o.base || (base < o.base && !lower)) return;
-  o.base = base;
+  o.start = o.base = base;
   o.known = std::max(o.known, base);
   note_missing(o, now);
 }
@@ -421,7 +427,7 @@ void user_events::hash(detail::state_hash& into, time_point now) const {
   for (const origin_row& o : origins_) {
     into.add(o.key).add(o.boot).add(o.base).add(o.known).add(o.untouched).add(o.give_up_to).add(o.ahead.size());
     for (const held_event& e : o.ahead) into.add(e.sequence).add(e.previous).add(e.delivered);
-    into.add(o.missing_since, now);
+    into.add(start_position_of(o.key)).add(o.missing_since, now);
     if (o.missing_since) into.add(o.ask_at, now).add(o.deadline, now);
   }
 }

@@ -46,6 +46,12 @@ public:
   /// Lets such members begin after an earlier event, so that they request the later ones. None: after the last event.
   void offer_after(std::optional<std::uint64_t> number) noexcept { offered_after_ = number; }
   [[nodiscard]] bool is_offering() const noexcept { return offered_after_.has_value(); }
+  /// Returns the number of that origin's event after which a member begins that this node introduces. During its first
+  /// search, this node passes on its own start: a lone member that it finds must get the early events of other new
+  /// ones.
+  [[nodiscard]] std::uint64_t start_position_of(const node_id& id) const noexcept;
+  [[nodiscard]] bool is_first_search() const noexcept { return is_first_search_; }
+  void end_first_search() noexcept { is_first_search_ = false; }
   /// Lamport time of something that this node sends now, and of something that it has received.
   [[nodiscard]] std::uint64_t next_time() noexcept { return ++lamport_; }
   void hear_time(std::uint64_t lamport) noexcept {
@@ -169,6 +175,7 @@ private:
     std::uint64_t base = 0;         // all events up to this one were delivered or skipped
     std::uint64_t known = 0;        // the last event that is known to exist
     std::vector<held_event> ahead;  // by sequence; the first is above base + 1
+    std::uint64_t start = 0;        // the base at which this node began
     bool untouched = true;          // no event has arrived and no gap was reported yet: the base may still change
     std::uint64_t give_up_to = 0;   // value of `known` when the wait began
     std::optional<time_point> missing_since;
@@ -207,6 +214,7 @@ private:
   std::uint64_t restamped_ = 0;  ///< events up to this one are never offered: they may have arrived under another boot
   std::uint64_t lamport_ = 0;
   std::size_t summary_from_ = 0;
+  bool is_first_search_ = true;
 };
 
 }  // namespace artillery::membership

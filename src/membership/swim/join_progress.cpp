@@ -46,6 +46,8 @@ bool join_progress::is_searching(parts with, const step_context& step) const {
 
 void join_progress::follow_members(parts with, const step_context& step) {
   is_joined_ = step.members.present() > 0 && (is_joined_ || !is_searching(with, step));
+  if (with.events.is_first_search() && (!is_searching(with, step) || mutant(map_mutation::skips_events_of_others)))
+    with.events.end_first_search();
   if (leave_called_at_) return;
   if (with.events.is_offering() && (is_joined_ || !is_searching(with, step))) with.events.offer_after({});
   if (has_expired(early_.spread_at, step.now)) early_ = {};

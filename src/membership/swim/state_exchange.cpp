@@ -102,7 +102,7 @@ void state_exchange::send_view(stream& to, bool answer, const roster& known, con
   const bool settled = !streams.is_introducing();
   std::size_t size = size_estimate(step.self.published());
   const auto add_entry = [&](const member_row& row) {
-    push_pull_entry entry{known.claim_about(row, step), base_for(row.name(), events.base_of(row.key)),
+    push_pull_entry entry{known.claim_about(row, step), base_for(row.name(), events.start_position_of(row.key)),
                           row.due || settled};
     entry.claim.facts = row.facts;
     if (!row.present() && row.unverified) entry.claim.age = claim_age_max;

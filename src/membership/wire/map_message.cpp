@@ -25,9 +25,10 @@ std::uint8_t map_flags_of(const map_message& message) noexcept {
       (message.is_receipt ? map_flag_receipt : 0) | (message.refused == 0 ? 0 : map_flag_refusal));
 }
 
-void take_untimed(detail::reader& in, map_head& into) noexcept {
-  into.untimed = in.take_varint();
-  if (into.untimed > into.stamp.version) in.fail();
+std::uint64_t take_version_count(detail::reader& in, const map_head& of) noexcept {
+  const std::uint64_t count = in.take_varint();
+  if (count > of.stamp.version) in.fail();
+  return count;
 }
 
 void put_map_head(detail::writer& out, const map_head& head) {
@@ -131,7 +132,8 @@ void put_map_message(detail::writer& out, const map_message& message) {
   if (message.refused != 0) out.put(message.refused);
   if (!message.has_expiries) return;
   for (const map_head& each : message.offers) out.put_varint(each.untimed);
-  for (const map_delta& each : message.deltas) put_map_expiries(out.put_varint(each.head.untimed), each);
+  for (const map_delta& each : message.deltas)
+    put_map_expiries(out.put_varint(each.head.untimed).put_varint(each.head.since_boot), each);
 }
 
 map_message take_map_message(detail::reader& in) {
@@ -152,9 +154,10 @@ map_message take_map_message(detail::reader& in) {
   for (map_delta& each : message.deltas) each.head.absent_ms = in.take_varint();
   if ((flags & map_flag_refusal) != 0) message.refused = in.take<std::uint64_t>();
   if (!message.has_expiries) return message;
-  for (map_head& each : message.offers) take_untimed(in, each);
+  for (map_head& each : message.offers) each.untimed = take_version_count(in, each);
   for (map_delta& each : message.deltas) {
-    take_untimed(in, each.head);
+    each.head.untimed = take_version_count(in, each.head);
+    each.head.since_boot = take_version_count(in, each.head);
     take_map_expiries(in, each);
   }
   return message;

@@ -30,6 +30,7 @@ struct map_head {
   std::uint64_t weight = 0;      ///< memory that it needs without tombstones, in bytes
   std::uint64_t absent_ms = 0;   ///< time since the owner failed or left; only in offers and deltas of a message
   std::uint64_t untimed = 0;     ///< number of newest versions whose expiries may be missing or too late (M10)
+  std::uint64_t since_boot = 0;  ///< number of newest versions that are known to be of this boot (M8); not in offers
 
   /// Returns the version up to which the expiries are known.
   [[nodiscard]] std::uint64_t timed() const noexcept { return stamp.version - untimed; }
@@ -62,7 +63,7 @@ struct map_message {
   std::vector<map_head> requests{};   ///< the sender has only these, and asks for newer ones
   std::vector<map_delta> deltas{};
   // Only between members of `messages_version_with_expiry`:
-  bool has_expiries = false;  ///< if false, `untimed` and `expiry` are not sent
+  bool has_expiries = false;  ///< if false, `untimed`, `since_boot` and `expiry` are not sent
   bool is_receipt = false;    ///< no turn: it only confirms that a long frame is arriving
   std::uint64_t refused = 0;  ///< generation of the receiver's map that went back (M8); 0: none
 
@@ -80,7 +81,7 @@ inline constexpr std::size_t map_turn_size = std::size_t{256} << 10U;
 // Most bytes on the wire.
 inline constexpr std::size_t map_message_overhead_max = 16;
 inline constexpr std::size_t map_head_size_max = 56;
-inline constexpr std::size_t map_delta_overhead_max = map_head_size_max + 32;
+inline constexpr std::size_t map_delta_overhead_max = map_head_size_max + 42;
 inline constexpr std::size_t map_entry_overhead_max = 20;
 inline constexpr std::size_t map_frame_size_max =
     2 * map_turn_size + map_size_max + map_tombstones_limit * map_key_size_max +

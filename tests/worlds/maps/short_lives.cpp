@@ -139,23 +139,19 @@ private:
       links_.stream_reset = 50;
       world_.schedule(world_.now() + 500ms, [this] { world_.set_faults(links_); });
     }
-    // A lone resident counts as the new member of a group, and so begins after the events that the group has.
-    const bool may_meet = does != task::broadcast || residents_ > 1;
-    for (std::uint64_t count = finds_residents() ? random_.between(1, 5) : 1; count > 0; --count)
-      start_job(does, may_meet);
+    for (std::uint64_t count = finds_residents() ? random_.between(1, 5) : 1; count > 0; --count) start_job(does);
     world_.run_for(7s);
     blocked_ = {};
     world_.set_faults({});
     for (host job = residents_; job < processes_.size(); ++job) check_job(job);
   }
 
-  void start_job(task does, bool may_meet) {
+  void start_job(task does) {
     membership::config settings;
     if (does == task::sync && random_.chance(1, 3)) settings.maps_bytes_max = 5'000;
     const host job = start(settings);
     processes_[job].does = does;
-    if (job > residents_ && may_meet && random_.chance(3, 4))
-      add_seed(job, {}, job - 1, membership::seed_kind::advisory);
+    if (job > residents_ && random_.chance(3, 4)) add_seed(job, {}, job - 1, membership::seed_kind::advisory);
     connect(job, residents_ - 1);
     if (does == task::sync) return wait_synced(job);
     const std::size_t size = random_.chance(1, 2) ? 10 : 5'000;
