@@ -36,9 +36,12 @@ std::atomic<bool> has_sync_hung{false};
 }  // namespace
 
 /// These take the place of the system's functions, so that a test can let them fail.
-extern "C" int fdatasync(int file) {
+extern "C" int fsync(int file) {
   if (do_syncs_hang) has_sync_hung = true;
   do_syncs_hang.wait(true);
+  return static_cast<int>(::syscall(SYS_fsync, file));
+}
+extern "C" int fdatasync(int file) {
   if (interruptions > 0) {
     --interruptions;
     errno = EINTR;
