@@ -28,7 +28,8 @@ view_transition placement::adopt(const chosen_view& chosen, const own_past& past
   const auto own = std::find_if(view_.replicas.begin(), view_.replicas.end(),
                                 [&](const member& m) { return same_replica(m.id, self_); });
   const bool is_listed = own != view_.replicas.end();
-  position_ = is_listed && !passive_ && !has_lost ? static_cast<std::size_t>(own - view_.replicas.begin()) : nowhere;
+  const bool takes_part = is_listed && !passive_ && !has_lost && !removed_;  // a view may come before the new name
+  position_ = takes_part ? static_cast<std::size_t>(own - view_.replicas.begin()) : nowhere;
   if (is_listed && has_lost) from.was_listed = true;
   if (is_replica()) has_served_ = true;
   return from;

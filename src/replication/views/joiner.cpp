@@ -21,7 +21,10 @@ void joiner::forget_view() noexcept {
 
 const member* joiner::begin(bool was_listed, bool is_first_view, placement& place, const replica_step& step) {
   if (place.is_removed()) return nullptr;
-  const bool learns = place.is_learner();
+  // A node asks to join only when it knows a view. So the learner in its first view is an earlier process, whose
+  // promotion may still be chosen.
+  const bool inherits_name = is_first_view && !place.is_new_chain() && !mutant(mutation::trusts_its_name);
+  const bool learns = place.is_learner() && !inherits_name;
   const member* const rival = place.successor_in_place();
   const bool is_displaced = place.follows_views() && settled_in_ != place.view().epoch && rival != nullptr;
   // In the first view, a later name belongs to an earlier process: a replica gets a new name when it returns.
