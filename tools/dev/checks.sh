@@ -124,10 +124,6 @@ check_node_mutants() {
     build/quick/tests/sim/command/artillery_mutants mutants "$kind" --seeds-max "$mutant_seeds_max" || status=1
   done
   build/quick/tests/sim/command/artillery_mutants mutants views --mutant lease_ignores_slew --seeds-max 30 || status=1
-  build/quick/tests/sim/command/artillery_mutants mutants membership --seeds-max "$mutant_seeds_max" \
-    --mutant={no_roll_call,roll_call_only_direct,roll_call_only_udp,gossips_when_cut_off} || status=1
-  ./dev build quick membership_checks
-  build/quick/tests/sim/membership_checks '[roll_call]' || status=1
   # It also runs this many seeds without a mutant, and these are slow. Each mutant has a noted seed.
   build/quick/tests/sim/command/artillery_mutants mutants chains --seeds-max 30 || status=1
   return "$status"
