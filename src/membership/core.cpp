@@ -616,6 +616,7 @@ void core::expire_probe(const step_context& step) {
   if (current && current->health_penalty() > 0) roll_call_.start(detector_, step);
   if (const member_row* row = detector_.end_probe(roster_.table(), step)) suspect(*row, step);
   const member_row* target = detector_.start_probe(roster_.table(), step, verifier_.next_silent(table()));
+  if (verifier_.has_silent()) roll_call_.start(detector_, step);
   if (target == nullptr) return;
   send_ping(datagrams_.way_to(current->at), current->sequence, current->addressee, target, step);
   if (!current->elsewhere.is_none()) {
@@ -773,9 +774,12 @@ void core::send_farewells(const step_context& step) {
 
 // ---- claims ----
 
-void core::receive_claim(claim heard, claim_source how, const claim_sender& sender, const step_context& step) {
-  verifier_.on_claim(heard, sender, roster_.table(), step);
-  if (screen_.admit(heard, sender, verifier_.has_just_returned(step.now), datagrams_, step)) apply(heard, how, step);
+/// Returns false if the screen has held the claim back.
+bool core::receive_claim(claim heard, claim_source how, const claim_sender& sender, const step_context& step) {
+  verifier_.on_claim(heard, sender, roll_call_.may_be_cut_off(step.now), roster_.table(), step);
+  if (!screen_.admit(heard, sender, verifier_.has_just_returned(step.now), datagrams_, step)) return false;
+  apply(heard, how, step);
+  return true;
 }
 
 void core::apply(const claim& heard, claim_source how, const step_context& step) {
@@ -988,7 +992,7 @@ void core::on_push_pull(stream& by, const push_pull& m, const step_context& step
   const node_id partner = streams_.find(number)->who;
   const claim_sender from = streams_.find(number)->sender;
   for (const push_pull_entry& entry : m.entries) {
-    receive_claim(entry.claim, *how, from, step);
+    if (!receive_claim(entry.claim, *how, from, step)) joining_.on_screened(partner, entry.claim);
     const bool has_met = entry.claim.about == partner && !state_exchange::is_for_earlier_process(m, step);
     const std::uint64_t base = has_met ? m.before_you : entry.events_base;
     state_exchange::learn_base(entry, base, introduces, roster_.table(), events_, step);

@@ -199,7 +199,7 @@ private:
   void send_farewells(const step_context& step);
 
   // --- claims ---
-  void receive_claim(claim heard, claim_source how, const claim_sender& sender, const step_context& step);
+  bool receive_claim(claim heard, claim_source how, const claim_sender& sender, const step_context& step);
   void apply(const claim& heard, claim_source how, const step_context& step);
   void insert_member(const claim& heard, const standing& first, claim_source how, const step_context& step);
   void restart_member(member_row& row, const claim& heard, const step_context& step);

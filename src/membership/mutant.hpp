@@ -41,6 +41,15 @@ enum class mutation : std::uint8_t {
   trusts_absent_senders,     ///< unknown members are accepted from any sender
   trusts_returned_senders,   ///< or from one that has just returned
   trusts_other_sleepers,     ///< or from any member, just after this node has returned
+  trusts_isolated_accuser,   ///< a member that returns from isolation makes healthy ones verify their lists
+  ignores_absent_accusers,   ///< its claim is ignored although this node may have been away itself
+  calls_no_unverified,       ///< only regular probes find a few forgotten members
+  keeps_answered_checks,     ///< a check keeps its slot after the ack
+  verifies_in_all_slots,     ///< verification leaves no slots for other checks
+  hides_partial_view,        ///< a view does not state that it omits unverified members
+  syncs_with_partial_view,   ///< such a view ends the wait for the state
+  syncs_while_screening,     ///< so does a view with members that must answer first
+  syncs_before_refutation,   ///< or with members that are still failed here
   hides_absence,             ///< a member that is back is not sent the length of its absence
   drops_screened_members,    ///< an unknown member of such a sender is not asked for its claim
   no_refutation,             ///< a member does not refute a suspicion

@@ -53,9 +53,32 @@ struct node_with_server : table {
     gossip(entry_of(who, failed, 599s));
     live(2s);
   }
-  void accuse_of_absence(duration age) {
-    gossip(
-        {.about = core.self().id, .boot = core.self().boot, .state = failed, .accuser = {}, .facts = {}, .age = age});
+  void accuse_of_absence(duration age) { accuse_of_absence(age, server); }
+  void accuse_of_absence(duration age, const peer& sender) {
+    const auto self = core.self();
+    receive(sender.at, membership::gossip{},
+            {{.about = self.id, .boot = self.boot, .state = failed, .accuser = {}, .facts = {}, .age = age}});
+  }
+  [[nodiscard]] auto unverified() const {
+    return std::count_if(core.table().begin(), core.table().end(), [](const auto& row) { return row.unverified; });
+  }
+
+  void wait_synced() {
+    out.clear();
+    REQUIRE_FALSE(core.wait_synced(1, now, out));
+  }
+  /// Answers the wait's request for the server's view. Returns true if the wait ends.
+  bool accepts_view(const std::vector<claim>& entries, bool is_partial = false) {
+    if (out.opened.empty()) pass(200ms);
+    const connection stream = connection::stream(out.opened.at(0).first, server.at);
+    membership::push_pull view{.answer = true, .last = true, .entries = {{server.claim()}}, .is_partial = is_partial};
+    for (const claim& each : entries) view.entries.push_back({each});
+    std::vector<std::byte> frame;
+    membership::write_frame(frame, detail::cluster_tag("default"), true, view);
+    core.link(stream, link_state::up, now, out);
+    out.clear();
+    core.receive(stream, frame, now, out);
+    return !take<membership::finished_sync>().empty();
   }
 
   /// Receives a push-pull, and returns the answer. A sender without further `entries` is new.
@@ -189,8 +212,84 @@ TEST_CASE("a node with poor local health still pings every member of a long list
     node.core.expire(node.now, node.out);
   }
   node.live_without({}, 40s);
-  const auto& rows = node.core.table();
-  CHECK(std::count_if(rows.begin(), rows.end(), [](const auto& row) { return row.unverified; }) == 0);
+  CHECK(node.unverified() == 0);
+}
+
+TEST_CASE("answered pings make room for further ones before the next probe", "[membership][outdated]") {
+  check_rule(mutation::keeps_answered_checks, [](node_with_server& node) {
+    for (std::uint64_t i = 10; i < 190; ++i) node.meet(make_peer(i));
+    for (int pauses = 0; pauses < 8; ++pauses) node.core.expire(node.now += 1h, node.out);
+    node.live_without({}, 9s);
+    return node.unverified() == 0;
+  });
+}
+
+TEST_CASE("unanswered verifying pings leave room for a ping to a failed member", "[membership][outdated]") {
+  check_rule(mutation::verifies_in_all_slots, [](node_with_server& node) {
+    node.gossip(entry_of(node.laptop, failed, 0s));
+    for (std::uint64_t i = 10; i < 190; ++i) node.meet(make_peer(i));
+    for (int pauses = 0; pauses < 8; ++pauses) node.core.expire(node.now += 20s, node.out);
+    node.live(20s);
+    return node.pings_to_laptop >= 4;
+  });
+}
+
+TEST_CASE("a woken node drops a few forgotten members of many within a minute", "[membership][outdated]") {
+  const std::uint64_t count = GENERATE(1U, 20U, 45U);
+  check_rule(mutation::calls_no_unverified, [count](node_with_server& node) {
+    std::set<endpoint> departed;
+    for (std::uint64_t i = 2; i < 200; ++i) node.meet(make_peer(i));
+    for (std::uint64_t i = 0; i < count; ++i) departed.insert(make_peer(2 + 4 * i).at);
+    node.now += 1h;
+    node.live_without(departed, 55s);
+    return node.core.present() == 199 - count && node.core.counted().failures_declared == count;
+  });
+}
+
+TEST_CASE("a view is marked as partial until its members are verified", "[membership][outdated]") {
+  check_rule(mutation::hides_partial_view, [](node_with_server& node) {
+    node.now += 1h;
+    const bool was_partial = node.exchange(node.guest.claim()).is_partial;
+    node.live_without({}, 2s);
+    return was_partial && !node.exchange(node.guest.claim()).is_partial;
+  });
+}
+
+TEST_CASE("the wait for the state requests the view again while members are missing", "[membership][outdated]") {
+  check_rule(mutation::syncs_with_partial_view, [](node_with_server& node) {
+    node.wait_synced();
+    return !node.accepts_view({}, true) && node.accepts_view({node.guest.claim()});
+  });
+  check_rule(mutation::syncs_while_screening, [](node_with_server& node) {
+    node.now += 1h;
+    node.live(5s);
+    node.wait_synced();
+    if (node.accepts_view({node.guest.claim()})) return false;
+    node.meet(node.guest);
+    return node.accepts_view({node.guest.claim()});
+  });
+  check_rule(mutation::syncs_before_refutation, [](node_with_server& node) {
+    node.meet(node.guest);
+    node.gossip(node.guest.claim(failed));
+    node.wait_synced();
+    if (node.accepts_view({entry_of(node.guest, suspect)})) return false;
+    ++node.guest.incarnation;
+    return node.accepts_view({node.guest.claim()});
+  });
+}
+
+TEST_CASE("a member that returns from isolation starts no verification at a healthy node", "[membership][outdated]") {
+  const auto verifies = [](node_with_server& node, duration age, duration cut_off) {
+    for (std::uint64_t i = 10; i < 20; ++i) node.meet(make_peer(i));
+    node.gossip(entry_of(node.laptop, failed, 5min));
+    node.live(cut_off);
+    node.accuse_of_absence(age, node.laptop);
+    return node.unverified() > 0;
+  };
+  check_rule(mutation::trusts_isolated_accuser, [&](node_with_server& node) { return !verifies(node, 280s, 0s); });
+  check_rule(mutation::ignores_absent_accusers, [&](node_with_server& node) { return verifies(node, 1h, 0s); });
+  check_rule(mutation::ignores_absent_accusers, [&](node_with_server& node) { return verifies(node, 2min, 0s); });
+  check_rule(mutation::ignores_absent_accusers, [&](node_with_server& node) { return verifies(node, 280s, 15s); });
 }
 
 TEST_CASE("after a long pause a node first probes the members that stay silent", "[membership][outdated]") {

@@ -165,7 +165,7 @@ std::variant<std::monostate, relay, check, failure_detector::probe_success> fail
                                     [&](const check& c) { return c.sequence == m.sequence && c.at == from; });
   if (checked != checks_.end()) {
     const check answered = *checked;
-    if (answered.twin != 0) checks_.erase(checked);
+    if (answered.twin != 0 || !mutant(mutation::keeps_answered_checks)) checks_.erase(checked);
     return answered;
   }
   if (!probe_ || probe_->answered || probe_->sequence != m.sequence) return {};

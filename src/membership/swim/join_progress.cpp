@@ -99,7 +99,7 @@ void join_progress::on_view(const stream& by, const push_pull& part, const step_
     }
   }
   // A delivery repeats the exchange until the partner has fetched the events.
-  if (round_ && part.last && !(leave_called_at_ && early_.has_events())) round_->on_view(by);
+  if (round_ && !(leave_called_at_ && early_.has_events())) round_->on_view(by, part, step);
 }
 
 // ---- the leave ----

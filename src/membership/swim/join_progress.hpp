@@ -39,6 +39,9 @@ public:
   /// Call this before the event gets its number.
   void on_broadcast(parts with, const step_context& step);
   void on_view(const stream& by, const push_pull& part, const step_context& step);
+  void on_screened(const node_id& sender, const claim& heard) {
+    if (round_) round_->on_screened(sender, heard);
+  }
   void on_maps(const stream& by, const map_message& message) {
     if (round_) round_->on_maps(by, message);
   }

@@ -14,6 +14,16 @@ constexpr std::uint8_t verifying_pings = 3;
 /// Most members that are pinged in one probe interval.
 constexpr std::size_t verified_at_a_time = 32;
 
+/// Number of checks that stay free for other pings, such as those to twins and failed members.
+constexpr std::size_t reserved_checks = 16;
+
+/// True if this node has counted the sender as failed for about as long as the sender has counted this node. This
+/// node's clock then ran. An isolated sender detects failures later than the rest of the cluster.
+bool is_mutual_absence(duration away, const claim_sender& sender, const config& settings) noexcept {
+  return sender.absence >= long_absence(settings) && away <= sender.absence + long_absence(settings) &&
+         sender.absence <= away + safe_tombstone_min(settings);
+}
+
 }  // namespace
 
 void list_verifier::start(const step_context& step) {
@@ -28,7 +38,7 @@ bool list_verifier::on_pause(duration length, member_table& members, const step_
   return step.self.is_running();
 }
 
-void list_verifier::on_claim(const claim& heard, const claim_sender& sender, member_table& members,
+void list_verifier::on_claim(const claim& heard, const claim_sender& sender, bool may_be_cut_off, member_table& members,
                              const step_context& step) {
   if (heard.about != step.self.id() || heard.boot != step.self.boot() || heard.state < member_state::failed) return;
   const duration long_time = long_absence(step.settings);
@@ -36,6 +46,10 @@ void list_verifier::on_claim(const claim& heard, const claim_sender& sender, mem
   // The age of `left` counts from the call of `forget`, not from the failure.
   const std::optional<duration> away = heard.state == member_state::failed ? heard.age : std::nullopt;
   if ((away && *away < long_time) || mutant(mutation::trusts_old_failure)) return;
+  const bool kept_contact = !may_be_cut_off && members.present() > 1;
+  const bool was_sender_away = kept_contact && away && is_mutual_absence(*away, sender, step.settings);
+  if (was_sender_away && !mutant(mutation::trusts_isolated_accuser)) return;
+  if (sender.absence >= long_time && mutant(mutation::ignores_absent_accusers)) return;
   if (!accused_.try_start(step.now, long_time)) return;
   const duration margin = safe_tombstone_min(step.settings);  // two members do not miss each other at the same time
   const duration measured = sender.absence + (step.now < woke_at_ + margin ? pause_length_ : duration::zero());
@@ -90,7 +104,7 @@ void list_verifier::on_ack(member_row* row, std::uint32_t addressee) noexcept {
   row->unverified = false;
 }
 
-std::vector<const member_row*> list_verifier::expire(member_table& members, std::size_t pings_max,
+std::vector<const member_row*> list_verifier::expire(member_table& members, std::size_t free_checks,
                                                      const step_context& step) {
   if (!has_expired(ping_at_, step.now)) return {};
   ping_at_.reset();
@@ -102,7 +116,8 @@ std::vector<const member_row*> list_verifier::expire(member_table& members, std:
   }
   std::ranges::sort(waiting, {}, [](const member_row* row) { return std::pair{-row->pings_left, row->key}; });
   if (!waiting.empty()) ping_at_ = step.now + step.settings.probe_interval;
-  waiting.resize(std::min({waiting.size(), verified_at_a_time, pings_max}));
+  const std::size_t reserved = mutant(mutation::verifies_in_all_slots) ? 0 : std::min(free_checks, reserved_checks);
+  waiting.resize(std::min({waiting.size(), verified_at_a_time, free_checks - reserved}));
   for (member_row* row : waiting) {
     if (--row->pings_left == 0) may_have_silent_ = true;
     due.push_back(row);
@@ -112,10 +127,11 @@ std::vector<const member_row*> list_verifier::expire(member_table& members, std:
 
 const member_row* list_verifier::next_silent(const member_table& members) noexcept {
   if (!may_have_silent_) return nullptr;
-  for (const member_row& row : members) {
-    if (row.unverified && row.pings_left == 0 && row.standing.state == member_state::alive) return &row;
-  }
   may_have_silent_ = false;
+  for (const member_row& row : members) {
+    may_have_silent_ |= row.is_silent();
+    if (row.is_silent() && row.standing.state == member_state::alive) return &row;
+  }
   return nullptr;
 }
 

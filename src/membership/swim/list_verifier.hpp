@@ -18,7 +18,8 @@ public:
   /// Returns true if the pause was long. Answers to earlier pings must then be ignored.
   [[nodiscard]] bool on_pause(duration length, member_table& members, const step_context& step);
   /// Handles any incoming claim. It may say that this node failed long ago.
-  void on_claim(const claim& heard, const claim_sender& sender, member_table& members, const step_context& step);
+  void on_claim(const claim& heard, const claim_sender& sender, bool may_be_cut_off, member_table& members,
+                const step_context& step);
   /// Handles a summary, which may show that its sender has forgotten this node.
   void on_summary(const view_summary& m, member_table& members, const step_context& step);
   /// Handles a message of a member that did not list this node.
@@ -33,12 +34,14 @@ public:
   void on_changed(member_row& row, const step_context& step);
   /// Handles the ack of the process with this `address_tag`.
   static void on_ack(member_row* row, std::uint32_t addressee) noexcept;
-  /// Returns the members to ping now, at most `pings_max`.
-  [[nodiscard]] std::vector<const member_row*> expire(member_table& members, std::size_t pings_max,
+  /// Returns the members to ping now. It leaves some of the `free_checks` for other pings.
+  [[nodiscard]] std::vector<const member_row*> expire(member_table& members, std::size_t free_checks,
                                                       const step_context& step);
   /// Returns a member that has answered no ping and is not suspected yet, or null. The next probe must go there: the
   /// others may have forgotten it, so only this node can detect its departure.
   [[nodiscard]] const member_row* next_silent(const member_table& members) noexcept;
+  /// True if `next_silent` has found a silent member, including suspects.
+  [[nodiscard]] bool has_silent() const noexcept { return may_have_silent_; }
 
   void add_deadlines(earliest_deadline& first) const noexcept { first.add(ping_at_); }
   void hash(detail::state_hash& into, time_point now) const;

@@ -68,6 +68,8 @@ struct member_row {
   [[nodiscard]] bool present() const noexcept {
     return standing.state == member_state::alive || standing.state == member_state::suspect;
   }
+  /// True if the member is present, but has answered none of its verifying pings.
+  [[nodiscard]] bool is_silent() const noexcept { return present() && unverified && pings_left == 0; }
   /// False if the application no longer sees this member, although its row is kept.
   [[nodiscard]] bool is_listed() const noexcept {
     return !buried && (standing.state != member_state::left || facts->reason != forgotten_reason);

@@ -1,6 +1,7 @@
 #include "membership/swim/roll_call.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "membership/mutant.hpp"
@@ -76,7 +77,8 @@ roll_call::actions roll_call::expire(failure_detector& detector, const byte_budg
       const duration least = suspicion_timeout_min(c.suspicion_mult, step.members.size() + 1, c.probe_interval);
       cut_off_until_ = step.now + least * c.suspicion_max_mult;
     }
-    if (!is_mass_failure() || pass_ == roll_last_pass || step.members.present() == 0) return finish(detector, step);
+    const bool is_needed = is_mass_failure() || awaits_unverified(step.members);
+    if (!is_needed || pass_ == roll_last_pass || step.members.present() == 0) return finish(detector, step);
     begin_pass(detector, streams, step);
   }
   return {.pings = next_batch(budget, step), .failed = {}};
@@ -180,6 +182,16 @@ void roll_call::accept_newer_claims(const member_table& members) {
 
 // ---- the result ----
 
+bool roll_call::awaits_unverified(const member_table& members) const noexcept {
+  if (mutant(mutation::calls_no_unverified)) return false;
+  if (pass_ <= roll_sample_passes)
+    return std::any_of(members.begin(), members.end(), std::mem_fn(&member_row::is_silent));
+  return std::ranges::any_of(entries_, [&](const entry& one) {
+    const member_row* row = awaited(one, members);
+    return row != nullptr && row->is_silent();
+  });
+}
+
 bool roll_call::is_mass_failure() const noexcept {
   return silent_ >= mass_failure_min && silent_ * mass_failure_one_in >= entries_.size();
 }
@@ -190,8 +202,8 @@ roll_call::actions roll_call::finish(failure_detector& detector, const step_cont
   // Where datagrams do not pass, only an unanswered stream is evidence.
   const bool lacks_datagrams = stream_acks_ > helpers_.size();
   for (const entry& one : entries_) {
-    const member_row* row = has_result ? awaited(one, step.members) : nullptr;
-    if (row == nullptr) continue;
+    const member_row* row = awaited(one, step.members);
+    if (row == nullptr || !(has_result || (pass_ == roll_last_pass && row->is_silent()))) continue;
     if (one.had_stream || !(lacks_datagrams || row->path.is_blocked())) result.failed.push_back(one.id);
   }
   if (has_result && result.has_contact && !mutant(mutation::dead_helpers_count)) detector.reset_health();

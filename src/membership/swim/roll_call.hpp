@@ -16,6 +16,8 @@ namespace artillery::membership {
 /// A roll call pings a sample of the members, and then all of them. Each *pass* pings those that have not answered yet.
 /// The roll call ends without a result as soon as only a few are silent. It accepts an ack however late, so local
 /// health need not slow it down.
+///
+/// It also continues for unverified members, however few. The others may have forgotten them, and then confirm nothing.
 class roll_call {
 public:
   struct call {
@@ -61,6 +63,7 @@ private:
   bool accept(const ack& m) noexcept;
   void accept_newer_claims(const member_table& members);
   [[nodiscard]] static const member_row* awaited(const entry& one, const member_table& members) noexcept;
+  [[nodiscard]] bool awaits_unverified(const member_table& members) const noexcept;
   [[nodiscard]] bool is_mass_failure() const noexcept;
   [[nodiscard]] bool is_majority_silent() const noexcept { return silent_ * 2 > entries_.size(); }
   void begin_pass(failure_detector& detector, stream_table& streams, const step_context& step);

@@ -46,6 +46,14 @@ bool is_sent_in_view(const member_row& row, const stream& to, const member_row* 
   return peer->facts->version_newest >= messages_version_with_ages || mutant(mutation::spreads_buried);
 }
 
+/// True if a view for `receiver` omits members that are alive here.
+bool omits_alive_members(const node_id& receiver, const step_context& step) {
+  if (mutant(mutation::hides_partial_view)) return false;
+  return std::any_of(step.members.begin(), step.members.end(), [&](const member_row& row) {
+    return row.unverified && row.standing.state == member_state::alive && row.key != receiver;
+  });
+}
+
 }  // namespace
 
 void state_exchange::schedule(const step_context& step) {
@@ -85,7 +93,8 @@ void state_exchange::send_view(stream& to, bool answer, const roster& known, con
                  .last = false,
                  .before_you = 0,
                  .buckets = to.buckets,
-                 .entries = {}};
+                 .entries = {},
+                 .is_partial = answer && omits_alive_members(to.who, step)};
   // Replay for a new member: the answer has a position before the last events, so the member requests them.
   const bool replays = answer && to.joining && step.settings.events_replayed > 0 && !mutant(mutation::no_replay);
   const auto replayed =

@@ -5,8 +5,20 @@
 #include <utility>
 
 #include "membership/maps/map_mutant.hpp"
+#include "membership/mutant.hpp"
 
 namespace artillery::membership {
+namespace {
+
+/// True if the member is present at the sender, but failed here. It will either refute or fail there, too.
+bool awaits_refutation(const claim& heard, const step_context& step) {
+  const member_row* row = step.members.find(heard.about);
+  if (row == nullptr || heard.state >= member_state::failed || mutant(mutation::syncs_before_refutation)) return false;
+  // A member that `config::accept` rejects is not introduced, and stays failed.
+  return row->standing.state == member_state::failed && row->standing.boot == heard.boot && row->introduced;
+}
+
+}  // namespace
 
 bool sync_round::partner::try_again(const step_context& step) noexcept {
   constexpr int growing_pauses = 20;
@@ -19,9 +31,19 @@ void sync_round::partner::observe(const stream* to, time_point now) noexcept {
   if (to != nullptr) run_timer_if(!to->up, connecting_since, now);
 }
 
-void sync_round::on_view(const stream& by) {
+void sync_round::on_screened(const node_id& sender, const claim& heard) {
+  const auto from = partners_.find(sender);
+  if (from == partners_.end() || mutant(mutation::syncs_while_screening)) return;
+  from->second.lacks_members |= heard.state == member_state::alive;
+}
+
+void sync_round::on_view(const stream& by, const push_pull& part, const step_context& step) {
   const auto from = partners_.find(by.who);
   if (from == partners_.end() || from->second.view_stream != by.number) return;
+  bool& lacks_members = from->second.lacks_members;
+  lacks_members |= part.is_partial && !mutant(mutation::syncs_with_partial_view);
+  for (const push_pull_entry& each : part.entries) lacks_members |= awaits_refutation(each.claim, step);
+  if (!part.last || (lacks_members && goal_ == goal::fetch)) return;
   from->second = {};
   from->second.has_sent_view = true;
   viewed_on_ = by.number;
@@ -85,6 +107,7 @@ bool sync_round::poll_view(const member_row& row, stream_table& streams, const s
   partner& with = partners_[row.key];
   if (with.has_sent_view) return true;
   const stream* to = with.view_stream == 0 ? nullptr : streams.find(with.view_stream);
+  if (to == nullptr) with.lacks_members = false;
   if (to == nullptr && with.try_again(step)) to = streams.open(stream_purpose::exchange, row.at(), step);
   if (to != nullptr) with.view_stream = to->number;
   with.observe(to, step.now);
@@ -115,7 +138,7 @@ void sync_round::hash(detail::state_hash& into, time_point now) const {
   into.add(goal_).add(viewed_on_.value_or(0));
   for (const auto& [id, each] : partners_) {
     into.add(id).add(each.view_stream).add(each.has_sent_view).add(each.connecting_since, now).add(each.attempts);
-    into.add(each.awaited ? each.awaited->size() + 1 : 0);
+    into.add(each.awaited ? each.awaited->size() + 1 : 0).add(each.lacks_members);
     each.pause.hash(into, now);
   }
 }

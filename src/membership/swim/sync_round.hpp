@@ -20,8 +20,10 @@ public:
   };
   explicit sync_round(goal wanted) : goal_{wanted} {}
 
-  /// Handles the end of a view from a peer.
-  void on_view(const stream& by);
+  /// Handles a part of a view, after its claims. A fetch requests the view again if members are still missing.
+  void on_view(const stream& by, const push_pull& part, const step_context& step);
+  /// Handles a claim of a view that the `claim_screen` has held back.
+  void on_screened(const node_id& sender, const claim& heard);
   /// Handles a frame about maps.
   void on_maps(const stream& by, const map_message& message);
   /// Opens the streams that are due. Returns true when the round is complete.
@@ -36,6 +38,7 @@ private:
   struct partner {
     std::uint64_t view_stream = 0;
     bool has_sent_view = false;
+    bool lacks_members = false;                       // despite the view on `view_stream`
     std::optional<std::vector<awaited_map>> awaited;  // none until it has answered a comparison
     std::optional<time_point> connecting_since;
     cooldown pause;

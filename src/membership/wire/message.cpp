@@ -282,6 +282,7 @@ read_message take_all(bytes_view body, message_kind kind, std::uint8_t flags = 0
     result.value = take_message(archive, kind);
     if (auto* asks = std::get_if<ping>(&result.value.body)) asks->map_check = flags;
     if (auto* answers = std::get_if<ack>(&result.value.body)) answers->map_check = flags;
+    if (auto* view = std::get_if<push_pull>(&result.value.body)) view->is_partial = (flags & 1U) != 0;
   } catch (const archive_error&) {
     result.error = errc::malformed;
   }
@@ -298,6 +299,7 @@ detail::wire_prefix prefix_of(const message_body& body) noexcept {
   detail::wire_prefix prefix = prefix_of(kind_of(body));
   if (const auto* asks = std::get_if<ping>(&body)) prefix.flags = asks->map_check;
   if (const auto* answers = std::get_if<ack>(&body)) prefix.flags = answers->map_check;
+  if (const auto* view = std::get_if<push_pull>(&body)) prefix.flags = view->is_partial ? 1 : 0;
   return prefix;
 }
 

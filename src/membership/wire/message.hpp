@@ -230,6 +230,7 @@ struct push_pull {
   std::uint64_t before_you = 0;  ///< number of events that the sender had sent when it met the receiver
   bucket_set buckets = all_buckets;
   std::vector<push_pull_entry> entries = {};
+  bool is_partial = false;  ///< alive members are omitted as unverified; only a stream's first frame carries this
 };
 
 /// A message to one member. Each sender numbers its messages per receiver, datagrams and frames separately.

@@ -183,7 +183,8 @@ void membership_checkers::check_is_one_of_us(std::size_t process, const membersh
 void membership_checkers::check_suspicion(std::size_t process, const membership::member& about,
                                           const membership_truth& truth, time_point now) {
   const bool baseless = no_baseless_suspicions_ && truth.living && truth.undisturbed;
-  if (no_suspicions_ || baseless) {
+  const bool has_crashed = about.id == crashed_ && !truth.living;
+  if ((no_suspicions_ && !has_crashed) || baseless) {
     violate(now, process_name(process) + " suspected " + about.name + " with no cause");
   }
 }

@@ -43,6 +43,8 @@ public:
 
   /// For a run in which no member gives a reason for a suspicion.
   void expect_no_suspicions(bool expected) { no_suspicions_ = expected; }
+  /// Names the one member that crashes for good in such a run. A failure that arrives by repair begins as a suspicion.
+  void expect_crash_of(const node_id& id) { crashed_ = id; }
   /// For a run whose network loses nothing: there is no reason to suspect an undisturbed member.
   void expect_no_baseless_suspicions(bool expected) { no_baseless_suspicions_ = expected; }
   /// For a run whose network loses so little that no undisturbed member can be reported as failed.
@@ -139,6 +141,7 @@ private:
   std::vector<std::string> violations_;
   totals totals_;
   std::map<node_id, std::size_t> healthy_;
+  node_id crashed_;
   bool no_suspicions_ = false;
   bool no_baseless_suspicions_ = false;
   bool no_false_positives_ = false;

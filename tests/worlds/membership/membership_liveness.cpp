@@ -309,6 +309,7 @@ void membership_liveness::replaying() {
     ++figures_.operations;
     if (left <= config.events_replayed) due[from].push_back(world_.sent_on(world_.process(from), topic));
   }
+  world_.checkers().expect_crash_of(world_.id(newcomer));
   world_.crash(newcomer);
   world_.restart(newcomer, {members.front()}, false);
   ++figures_.restarts;
