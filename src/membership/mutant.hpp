@@ -69,6 +69,7 @@ enum class mutation : std::uint8_t {
   dead_helpers_count,        ///< local health stays poor although the silent helpers have failed
   gossips_when_cut_off,      ///< a node that was cut off gossips the failures of its suspects
   suspicions_stay_lost,      ///< suspicions that were gossiped during an isolation are not sent again
+  only_acks_are_contact,     ///< nor if a refutation, instead of an ack, ends the roll call
   verifies_without_ping,     ///< a failure from an exchange gets the short suspicion even if no ping was sent
   no_digest_repair,          ///< news that gossip did not deliver is never requested
   no_reconnect,              ///< a failed member is never contacted again
@@ -115,7 +116,8 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
   return which != mutation::shortage_is_refusal && which != mutation::nacks_counted_twice &&
          which != mutation::single_roll_call && which != mutation::dead_helpers_count &&
          which != mutation::suspicions_stay_lost && which != mutation::verifies_without_ping &&
-         which != mutation::asks_failed_helpers && which != mutation::calls_hide_suspicion;
+         which != mutation::asks_failed_helpers && which != mutation::calls_hide_suspicion &&
+         which != mutation::only_acks_are_contact;
 }
 
 using detail::mutant;

@@ -107,6 +107,20 @@ TEST_CASE("a suspicion from a short isolation is gossiped again afterwards", "[m
   });
 }
 
+TEST_CASE("a suspicion is also gossiped again if a refutation ends the roll call", "[membership][roll_call]") {
+  check_rule(membership::mutation::only_acks_are_contact, 2, [](table& t) {
+    peer other = make_peer(t.next_ping().to == make_peer(1).at ? 2 : 1);
+    t.pass(2500ms);
+    ++other.incarnation;
+    t.meet(other);
+    t.out.clear();
+    t.pass(1s);
+    return std::ranges::any_of(t.out.all<membership::gossip>(), [&](const sent_datagram& each) {
+      return std::ranges::any_of(each.message.items.claims, [&](const auto& c) { return c.about != other.id; });
+    });
+  });
+}
+
 TEST_CASE("a view full of failures shortens only the suspicions of pinged members", "[membership][roll_call]") {
   check_rule(membership::mutation::verifies_without_ping, 100, [](table& t) {
     const membership::view_summary repair{

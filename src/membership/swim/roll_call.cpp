@@ -197,7 +197,8 @@ bool roll_call::is_mass_failure() const noexcept {
 }
 
 roll_call::actions roll_call::finish(failure_detector& detector, const step_context& step) {
-  actions result{.pings = {}, .failed = {}, .has_contact = !helpers_.empty() || stream_acks_ > 0};
+  const bool has_answers = silent_ < entries_.size() && !mutant(mutation::only_acks_are_contact);
+  actions result{.pings = {}, .failed = {}, .has_contact = has_answers || !helpers_.empty() || stream_acks_ > 0};
   const bool has_result = is_mass_failure();
   // Where datagrams do not pass, only an unanswered stream is evidence.
   const bool lacks_datagrams = stream_acks_ > helpers_.size();
