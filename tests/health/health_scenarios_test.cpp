@@ -59,6 +59,19 @@ TEST_CASE("a cluster that needs no chain is healthy, and a client of a missing c
   scene.await([&] { return !scene.at(0).process->health().is_ready(); });
 }
 
+TEST_CASE("a cluster that needs no chain stays healthy after a job with a chain of its own has left", "[health]") {
+  log_scene scene{sim::log_kind::none, [](sim::machine& each) {
+                    each.config.needs_chain = each.index == 3;
+                    each.config.expect = each.index == 3 ? 1 : 0;
+                  }};
+  scene.cluster.start(scene.at(3));
+  scene.await([&] { return scene.at(0).process->status().chain == chain_state::formed; });
+  scene.cluster.stop(scene.at(3));
+  scene.world.run_for(10s);
+  CHECK(surveyed_status(scene, 0).health.is_healthy());
+  CHECK(scene.at(0).process->health().is_ready());
+}
+
 TEST_CASE("chains whose replicas have all restarted without data are unavailable, though their nodes are present",
           "[health]") {
   chains_host host;

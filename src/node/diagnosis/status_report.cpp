@@ -117,7 +117,15 @@ node_status status_while_down(const node_id& self, const std::string& why) {
   return status;
 }
 
-node_status status_of(const node_settings& settings, const node_report& report, const node_facts& facts) {
+node_status status_of(const node_settings& settings, const node_report& of_core, const node_facts& facts) {
+  chain_lives lives{
+      facts.members, {settings.id, facts.replica.self.incarnation}, facts.key_mismatches, facts.votes.lost};
+  // A node that needs no chain does not miss that of a former member, such as a short job.
+  const bool has_outlived_chain = of_core.chain == chain_state::formed && is_chainless(settings, lives);
+  const node_report report =
+      has_outlived_chain
+          ? node_report{.remark = "no member hosts a replica", .leave_remark = {}, .remote = of_core.remote}
+          : of_core;
   node_status status;
   status.id = settings.id;
   status.name = settings.name;
@@ -135,8 +143,6 @@ node_status status_of(const node_settings& settings, const node_report& report, 
   if (!facts.replica.disk_failed && facts.replica.view.epoch != 0 && facts.replica.view.epoch < chain.epoch)
     status.replica.role = role_in(chain, facts.replica.self);
   // Other clusters on the same links matter only if this node misses nodes of its own.
-  chain_lives lives{
-      facts.members, {settings.id, facts.replica.self.incarnation}, facts.key_mismatches, facts.votes.lost};
   if ((status.chain == chain_state::waiting && !is_chainless(settings, lives)) ||
       (chain.epoch != 0 && !has_majority(chain, lives)))
     lives = lives_of(settings, facts);
