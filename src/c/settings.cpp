@@ -66,8 +66,10 @@ void set_admin_socket(settings& all, std::string_view text) {
 void set_forget_after(settings& all, std::string_view text) {
   using std::chrono::milliseconds;
   constexpr auto representable = static_cast<std::uint64_t>(duration::max() / milliseconds{1});
+  constexpr std::string_view range = "milliseconds, from the minimum of `timings` to 365 days";
+  if (text.starts_with('-')) expected(text, range);
   const auto time = number_in<std::uint64_t>(text);
-  if (time > representable) expected(text, "at most 365 days, in milliseconds");
+  if (time > representable) expected(text, range);
   all.node.forget_after = milliseconds{time};
 }
 

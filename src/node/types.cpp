@@ -36,10 +36,11 @@ std::string problem_of_forget_after(const node_config& config) {
   const duration least = membership::safe_tombstone_min(detail::membership_config_of(config));
   if (value == 0s || (value >= least && value <= membership::tombstone_max)) return {};
   const auto text = [](duration time) {
+    if (time > 24h && time % 24h == 0s) return std::to_string(time / 24h) + " days";
     return time % 1s == 0s ? std::to_string(time / 1s) + " s" : std::to_string(time / 1ms) + " ms";
   };
   return "forget_after is " + text(value) + "; with the preset " + std::string{to_string(config.timings)} + ", " +
-         text(least) + " to " + std::to_string(membership::tombstone_max / 24h) + " days are allowed";
+         text(least) + " to " + text(membership::tombstone_max) + " are allowed";
 }
 
 setting_problem problem_of_addresses(const node_config& config) {
