@@ -92,11 +92,11 @@ TEST_CASE("nodes of one cluster that expect no others report once that their dat
   auto& one = all.start(config);
   auto& two = all.start(all.config(1));
   auto& client = all.start(all.config(0));
-  REQUIRE(all.until([&] { return warns_of(one, "share the data") && warns_of(two, "share the data"); }));
-  REQUIRE(all.until([&] { return containing(logged, "share the data") == 1; }));
+  REQUIRE(all.until([&] { return warns_of(one, "private chain") && warns_of(two, "private chain"); }));
+  REQUIRE(all.until([&] { return containing(logged, "private chain") == 1; }));
   auto& three = all.start(all.config(1));
-  REQUIRE(all.until([&] { return one.node->status().members == 4 && warns_of(three, "share the data"); }));
-  CHECK(containing(logged, "share the data") == 1);
+  REQUIRE(all.until([&] { return one.node->status().members == 4 && warns_of(three, "private chain"); }));
+  CHECK(containing(logged, "private chain") == 1);
   CHECK(client.node->status().warnings.empty());
 }
 

@@ -455,7 +455,8 @@ class Monitor(WithAgents):
         self.assertEqual(monitor.wait(TIMEOUT), 3)
         self.assertIn("has ended", monitor.stderr.read())
         self.assertEqual([line for line in lines.seen if "debug" in line], [])
-        self.assertTrue(agent.stderr.arrived.empty())
+        agent.stderr.until("  warning  membership: ")  # its events have reached no other member
+        self.assertEqual(len(agent.stderr.seen), 1)
 
     def test_a_slow_monitor_learns_how_many_messages_it_lost(self):
         agent = PipedAgent(self, "a")
