@@ -48,6 +48,7 @@ enum class mutation : std::uint8_t {
   verifies_in_all_slots,     ///< verification leaves no slots for other checks
   hides_partial_view,        ///< a view does not state that it omits unverified members
   syncs_with_partial_view,   ///< such a view ends the wait for the state
+  syncs_with_oldest_only,    ///< the wait for the state tries all older members, however many are silent
   syncs_while_screening,     ///< so does a view with members that must answer first
   syncs_before_refutation,   ///< or with members that are still failed here
   hides_absence,             ///< a member that is back is not sent the length of its absence

@@ -255,6 +255,28 @@ TEST_CASE("a view is marked as partial until its members are verified", "[member
   });
 }
 
+TEST_CASE("the wait for the state turns to a recent contact if older members are silent", "[membership][outdated]") {
+  check_rule(mutation::syncs_with_oldest_only, [](node_with_server& node) {
+    for (std::uint64_t i = 10; i < 30; ++i) node.meet(make_peer(i));
+    claim youngest = node.guest.claim();
+    youngest.boot += 1'000'000;
+    auto facts = std::make_shared<membership::facts>(*youngest.facts);
+    facts->version_newest = membership::messages_version;
+    youngest.facts = facts;
+    node.exchange(youngest);
+    node.live_without({}, 1s);
+    node.wait_synced();
+    for (const time_point end = node.now + 5s; node.now < end;) {
+      node.out.clear();
+      node.pass(10ms);
+      if (std::ranges::any_of(node.out.opened, [&](const auto& each) { return each.second == node.guest.at; }))
+        return true;
+      for (const sent_datagram& each : node.out.all<membership::ping>()) node.answer(each);
+    }
+    return false;
+  });
+}
+
 TEST_CASE("the wait for the state requests the view again while members are missing", "[membership][outdated]") {
   check_rule(mutation::syncs_with_partial_view, [](node_with_server& node) {
     node.wait_synced();

@@ -225,7 +225,7 @@ std::string cluster::state::explain_no_members() const {
   std::vector<endpoint> seeds = core().seeds();
   std::erase(seeds, core().self().at);
   if (seeds.empty())
-    return "this node has no seed, and has discovered no node of the cluster '" + options.cluster +
+    return "this node has no seed, and has found no running node of the cluster '" + options.cluster +
            "': start another node, or add the address of one as a seed";
   return "no member answers at the seed " + to_string(seeds.front()) +
          (seeds.size() > 1 ? ", or at " + std::to_string(seeds.size() - 1) + " more" : "") +

@@ -64,7 +64,7 @@ void join_progress::drop_wait(std::uint64_t call) {
 void join_progress::poll_waits(parts with, const step_context& step) {
   while (is_joined_ && (round_ || !queued_.empty())) {
     if (!round_) {
-      round_.emplace(sync_round::goal::fetch);
+      round_.emplace(sync_round::goal::fetch, contacts_);
       waiting_ = std::exchange(queued_, {});
     }
     if (!round_->poll(with.maps, with.streams, step)) return;
@@ -92,6 +92,10 @@ void join_progress::on_broadcast(parts with, const step_context& step) {
 
 /// A view states how many events of this node its sender has. Before the join, the sender may be about to leave, too.
 void join_progress::on_view(const stream& by, const push_pull& part, const step_context& step) {
+  constexpr std::size_t contacts_max = 8;
+  std::erase(contacts_, by.who);
+  if (contacts_.size() == contacts_max) contacts_.erase(contacts_.begin());
+  contacts_.push_back(by.who);
   if (is_joined_ && early_.has_events()) {
     for (const push_pull_entry& each : part.entries) {
       const bool is_own = each.claim.about == step.self.id() && each.claim.boot == step.self.boot();
@@ -119,7 +123,7 @@ bool join_progress::begin_leave(user_events& events, const step_context& step) {
 bool join_progress::is_leave_due(parts with, const step_context& step) {
   if (leave_delay(step) == leave_delay_limit(step.settings)) return true;
   if (is_joined_) {
-    if (!round_) round_.emplace(sync_round::goal::deliver);
+    if (!round_) round_.emplace(sync_round::goal::deliver, contacts_);
     return round_->poll(with.maps, with.streams, step);
   }
   // The program may have started discovery later than this node.
@@ -149,6 +153,7 @@ void join_progress::hash(detail::state_hash& into, time_point now) const {
   into.add(early_.has_map).add(early_.events_after).add(early_.last_event).add(early_.spread_at, now);
   into.add(leave_called_at_, now).add(poll_at_, now);
   if (written_at_) into.add(std::min(now - *written_at_, discovery_round));
+  for (const node_id& each : contacts_) into.add(each);
   if (round_) round_->hash(into, now);
 }
 

@@ -82,6 +82,7 @@ private:
   std::optional<time_point> written_at_;  // of the last write or broadcast
   std::optional<time_point> leave_called_at_;
   std::optional<sync_round> round_;
+  std::vector<node_id> contacts_;       // senders of the last views
   std::vector<std::uint64_t> waiting_;  // calls that `round_` completes
   std::vector<std::uint64_t> queued_;   // calls that need a later round
   std::optional<time_point> poll_at_;

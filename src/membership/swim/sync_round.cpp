@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <functional>
 #include <utility>
 
 #include "membership/maps/map_mutant.hpp"
@@ -73,12 +74,19 @@ void sync_round::on_maps(const stream& by, const map_message& message) {
 std::vector<const member_row*> sync_round::candidates(const step_context& step) const {
   const duration open_timeout = step.settings.probe_timeout * (goal_ == goal::fetch ? 4 : 1);
   std::vector<const member_row*> rows;
+  std::size_t blocked = 0;
   for (const member_row& row : step.members) {
     const auto known = partners_.find(row.key);
     const bool is_blocked = known != partners_.end() && !mutant(map_mutation::sync_awaits_blocked) &&
                             has_expired(known->second.connecting_since, step.now - open_timeout);
     if (row.standing.state == member_state::alive && !is_blocked) rows.push_back(&row);
+    if (is_blocked) ++blocked;
   }
+  // After a mass failure, trying one listed member after another would take too long.
+  const auto is_contact = [this](const member_row* row) { return std::ranges::count(contacts_, row->key) != 0; };
+  const auto can_take_over = [&](const member_row* row) { return is_contact(row) && has_maps(*row); };
+  if (blocked >= 2 && std::ranges::any_of(rows, can_take_over) && !mutant(mutation::syncs_with_oldest_only))
+    std::erase_if(rows, std::not_fn(is_contact));
   return rows;
 }
 
@@ -136,6 +144,7 @@ bool sync_round::poll_maps(const member_row& row, map_sharing& maps, stream_tabl
 
 void sync_round::hash(detail::state_hash& into, time_point now) const {
   into.add(goal_).add(viewed_on_.value_or(0));
+  for (const node_id& each : contacts_) into.add(each);
   for (const auto& [id, each] : partners_) {
     into.add(id).add(each.view_stream).add(each.has_sent_view).add(each.connecting_since, now).add(each.attempts);
     into.add(each.awaited ? each.awaited->size() + 1 : 0).add(each.lacks_members);

@@ -18,7 +18,8 @@ public:
     fetch,   ///< this node has the maps that the partners offered
     deliver  ///< the partners are offered the map of this node
   };
-  explicit sync_round(goal wanted) : goal_{wanted} {}
+  /// `contacts` have sent their views lately. They take over if several of the longest-running members do not answer.
+  sync_round(goal wanted, std::vector<node_id> contacts) : goal_{wanted}, contacts_{std::move(contacts)} {}
 
   /// Handles a part of a view, after its claims. A fetch requests the view again if members are still missing.
   void on_view(const stream& by, const push_pull& part, const step_context& step);
@@ -54,6 +55,7 @@ private:
                                const step_context& step);
 
   goal goal_;
+  std::vector<node_id> contacts_;
   std::map<node_id, partner> partners_;
   std::optional<std::uint64_t> viewed_on_;  // the stream of the last view; offers on earlier streams may be outdated
 };
