@@ -13,6 +13,9 @@ namespace {
 std::vector<endpoint> sources_of(const fetch& f, bool is_cut_off, const step_context& step) {
   std::vector<endpoint> holders = f.sources;
   const member_row* origin = step.members.find(f.origin);
+  // Each attempt at a departed member lengthens the pause before the next one.
+  const auto has_departed = [&](const endpoint& at) { return step.members.present_at(at) == nullptr; };
+  if (origin->present() || !std::ranges::all_of(holders, has_departed)) std::erase_if(holders, has_departed);
   if (origin->present()) holders.push_back(origin->at());
   const auto is_open = [&](const endpoint& at) {
     const member_row* row = step.members.present_at(at);
