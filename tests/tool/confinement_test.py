@@ -190,6 +190,8 @@ def every_feature_works(cluster, artillery):
     do.run("leave", d)
     a.event("left", name="d")
     do.run("forget d")
+    do.run("id")
+    do.run("join --wait")
     check(d.wait() == 0 and all(one.is_running() for one in (a, b, c)), "no agent was killed")
 
     c.kill()
