@@ -632,6 +632,9 @@ void client_core::written(client_request& op, const write_reply& reply, time_poi
 
 void client_core::refused(client_request& op, reply_status status, const client_peer& from, time_point now,
                           client_effects& out) {
+  // A head without forwarding cannot answer `unsettled`. When it leaves the chain, it refuses writes that it passed on.
+  if (status == reply_status::not_serving && !op.is_read && from.stream.version < stream_version_with_forwarding)
+    op.has_stray = true;
   switch (status) {
     case reply_status::invalid:
     case reply_status::too_large:
