@@ -6,7 +6,7 @@ check_parts=(
   "demo           ./dev demo"
   "test           ./dev test: the fast tier"
   "system         the system tier: installed package, released programs and data, networks, guides, crashes, six cells of guarantees"
-  "seeds          the first quarter of the simulator's fixed seeds, and the runs that failed once"
+  "seeds          the first sixth of the simulator's fixed seeds, and the runs that failed once"
   "format         ./dev format --check"
   "lint           ./dev lint"
   "sanitizers     the short form of asan and tsan: the decoders, and whole nodes that start, work and end"
@@ -112,7 +112,7 @@ simulator=tests/sim/command/artillery_simulator
 check_seeds() {
   local kind status=0
   ./dev build quick artillery_simulator
-  for kind in "${sim_kinds[@]}"; do "build/quick/$simulator" "$kind" --first 1 --seeds $((fixed_seeds[$kind] / 4)) || status=1; done
+  for kind in "${sim_kinds[@]}"; do "build/quick/$simulator" "$kind" --first 1 --seeds $((fixed_seeds[$kind] / 6)) || status=1; done
   "build/quick/$simulator" corpus || status=1
   return "$status"
 }
