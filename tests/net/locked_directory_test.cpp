@@ -92,15 +92,21 @@ TEST_CASE("a forked worker does not keep the directory of a killed process", "[n
 
 TEST_CASE("a daemon takes over the directory of its parent, unless another owner is first", "[net][lock]") {
   using artillery::net::take_over_locks;
-  const place at;
-  CHECK(holds_in_orphan(at, [&] { return !take_over_locks() && at.open() == std::errc::device_or_resource_busy; }));
-  CHECK(holds_in_orphan(at, [&] {
-    locked_directory other;
-    return !other.open(at.path) && take_over_locks() == std::errc::device_or_resource_busy;
-  }));
-  locked_directory running_parent;
-  REQUIRE_FALSE(running_parent.open(at.path));
-  CHECK(support::child_process::fork([] { return take_over_locks().value(); }).wait().code == 0);
+  const place at;  // a new one for each section, since an orphan holds its lock until it has exited
+  SECTION("the parent has exited") {
+    CHECK(holds_in_orphan(at, [&] { return !take_over_locks() && at.open() == std::errc::device_or_resource_busy; }));
+  }
+  SECTION("another owner is first") {
+    CHECK(holds_in_orphan(at, [&] {
+      locked_directory other;
+      return !other.open(at.path) && take_over_locks() == std::errc::device_or_resource_busy;
+    }));
+  }
+  SECTION("the parent still runs") {
+    locked_directory running_parent;
+    REQUIRE_FALSE(running_parent.open(at.path));
+    CHECK(support::child_process::fork([] { return take_over_locks().value(); }).wait().code == 0);
+  }
 }
 
 TEST_CASE("a forked child keeps only the sockets of the thread that forks", "[net][lock]") {
