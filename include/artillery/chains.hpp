@@ -76,8 +76,8 @@ auto async_survey(const node& at, Token&& token) {
 }
 
 /// Moves all replicas away from the node `which`, and gives it no new ones. An absent node is replaced at once.
-/// Completes: when the table says so. The node is empty when its `host_status::replicas` is 0. It may still be in the
-/// root: see `node::async_replace_node`.
+/// Completes: when the table says so. The node is empty when its `host_status::replicas` is 0. Its vote and its
+/// replica of the root move, too: `node::async_wait_settled` waits for all of that.
 /// Signature: void(std::error_code, std::string problem).
 /// Errors: `errc::unknown_member`, `errc::last_copy` (too few nodes would remain), `errc::timed_out` and
 /// `errc::outcome_unknown` (the table does not answer; repeat the call).

@@ -134,6 +134,8 @@ enum class finding_code : std::uint8_t {
   address_doubtful,
   /// The shared state of other members exceeds the memory limit.
   maps_incomplete,
+  /// The failure of one zone would leave no majority of the voters.
+  zone_holds_majority,
 };
 
 /// How urgent a finding is.

@@ -401,15 +401,16 @@ public:
     return initiate<detail::done_signature, start_change_chain>(std::forward<Token>(token), what, options);
   }
 
-  /// Replaces the node `gone` by the node `by`: `by` votes on the chain in its place, and the chain drops the replica
-  /// of `gone`. Needs a majority of the voters. If `gone` lost its directory and runs again, replace it by itself. If
-  /// `gone` is no voter, a chain with fewer voters than `node_config::expect`, such as a forced one, gets `by` as
-  /// another one. The call can be repeated at any node.
-  /// Completes: when `by` votes, and `gone` was dropped. Stop `gone` only then.
+  /// Replaces the node `gone` by the node `by`, without waiting for `node_config::replace_after`. If `by` is a spare
+  /// node, it first receives a copy. It then votes in place of `gone`, and the chain drops the replica of `gone`. Needs
+  /// a majority of the voters. If `gone` lost its vote and runs again, replace it by itself. If `gone` is no voter,
+  /// `by` only gets a vote that the chain lacks. The call can be repeated at any node.
+  /// Completes: when `by` has the vote and the replica that `gone` had. Stop `gone` only then.
   /// Signature: void(std::error_code).
-  /// Errors: errc::unknown_member (`by` is not present, or takes no part in chains); errc::not_serving (no chain of
-  /// several nodes is in force here); errc::last_copy (only `gone` has a complete copy of the replicated log); and
-  /// those of `replication::quorum_authority::async_change_voter` and `async_change_chain`.
+  /// Errors: errc::unknown_member (`by` is not present, or does not ask to join the chain); errc::invalid_argument
+  /// (`by` is drained, both nodes vote, or `gone` has nothing to hand over); errc::timed_out (the copy continues: call
+  /// again); errc::not_serving (no chain is in force here); errc::last_copy (only `gone` has a complete copy of the
+  /// replicated log); and those of `replication::quorum_authority::async_change_voter` and `async_change_chain`.
   /// Cancellation: none.
   template <class Token>
   auto async_replace_node(const node_id& gone, const node_id& by, Token&& token) {

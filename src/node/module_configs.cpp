@@ -65,7 +65,9 @@ node_settings settings_of(const node_config& node) {
           .chains = node.chains.count,
           .has_own_chain = node.chains.count == 0 || node.chains.has_root,
           .replicas_min = node.expect == 0 ? 1 : node.replicas_min,
-          .needs_chain = node.needs_chain};
+          .needs_chain = node.needs_chain,
+          .replace_after = node.replace_after,
+          .replace_voters = node.replace_voters};
 }
 
 replication::view first_view_of(const node_settings& node, std::vector<replication::member> replicas) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -32,6 +33,8 @@ struct node_settings {
   bool has_own_chain = true;  ///< false if the views of all chains are in an outside table
   std::size_t replicas_min = 1;
   bool needs_chain = true;
+  duration replace_after = std::chrono::minutes{10};
+  bool replace_voters = true;
 
   [[nodiscard]] bool has_replica() const noexcept { return expect != 0; }
   /// Whether the node runs a `quorum_authority`. It need not be a voter of its chain.
@@ -76,6 +79,9 @@ struct node_facts {
   endpoint voter_at;  ///< bound address
   replication::view client_view;
   replication::client_status client;
+
+  // --- many chains ---
+  std::vector<node_id> drained;  ///< nodes that must give up their vote and their replica of the root
 
   // --- only for `status_of`, and while `node_core::examines_health` ---
   std::string address_remark;

@@ -122,6 +122,8 @@ setting_problem first_problem_of(const node_config& config) {
   if (config.beat_min < duration{0} || config.beat_min > std::chrono::hours{1})
     return {"beat_min", "beat_min must be from 0 to one hour"};
   if (std::string problem = problem_of_forget_after(config); !problem.empty()) return {"forget_after", problem};
+  if (config.replace_after < duration{0} || config.replace_after > std::chrono::days{365})
+    return {"replace_after", "replace_after must be from 0 to one year"};
   if (config.keys && config.keys->list().empty())
     return {"keys",
             "keys has only certificates, which protect no datagrams: pass the cluster's key as the second argument of "

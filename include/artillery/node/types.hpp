@@ -265,6 +265,12 @@ struct node_config {
   /// With 0 (default), it is 10 minutes. Set it alike at all nodes. A key rotation checks only listed
   /// members, so choose a time above the longest downtime that you expect.
   duration forget_after{};
+  /// A voter that is absent, or has lost its vote, for this long is replaced by a replica that does not vote yet. From
+  /// 0 to one year. Set it alike at all nodes, and with many chains like `chains::config::replace_after`.
+  duration replace_after = std::chrono::minutes{10};
+  /// With false, no voter is replaced because of its absence or its zone. Votes still follow a resize, a drain and a
+  /// removal. Set it alike at all nodes.
+  bool replace_voters = true;
 
   /// Returns `discovery_interfaces` if it is set. Otherwise returns loopback and the interface of `bind`, or an empty
   /// list (all interfaces) for a wildcard address or a relay. Pass the result to providers such as multicast DNS.

@@ -235,6 +235,16 @@ public:
           start_change_voter(self, what, std::move(done));
         });
   }
+  /// Like `async_change_voter`, but changes any number of voters at once. Fails with errc::stale_epoch if the voters
+  /// are no longer `what.from`. The change itself may be the reason, so read the view before you plan again.
+  template <class Token>
+  auto async_hand_over(const voter_hand_over& what, Token&& token) {
+    return detail::initiate<void(std::error_code, view)>(
+        std::forward<Token>(token), get_executor(),
+        [self = binding_, what](detail::completion<void(std::error_code, view)> done) {
+          start_hand_over(self, what, std::move(done));
+        });
+  }
 
   /// Founds a new register with this node as the only voter. Use this function only if a majority of the chain's voters
   /// is lost permanently. There is no other way to change the view of such a chain. The new register belongs to a new
@@ -362,6 +372,8 @@ private:
                           detail::completion<void(std::error_code, view)> done);
   static void start_force(const binding& self, surviving_copy copy, bool takes_any_copy,
                           detail::completion<void(std::error_code, forced_register)> done);
+  static void start_hand_over(const binding& self, const voter_hand_over& what,
+                              detail::completion<void(std::error_code, view)> done);
   static void start_change_voter(const binding& self, const voter_change& what,
                                  detail::completion<void(std::error_code, view)> done);
   static void start_next_event(const binding& self, detail::completion<void(std::error_code, quorum_event)> done);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -115,6 +116,20 @@ struct voter_change {
   [[nodiscard]] static voter_change remove(const node_id& gone) { return {gone, {}}; }
 
   friend bool operator==(const voter_change&, const voter_change&) = default;
+};
+
+/// A change from one list of voters to any other, in one step. The lists need no common voter.
+struct voter_hand_over {
+  std::vector<member> from;  ///< `view::voters` from which the change was planned
+  /// The next voters. One that stays is copied from `from`. A new one has incarnation 0, and must answer.
+  std::vector<member> to;
+  std::size_t answers_min = 0;  ///< number of next voters that must answer, if that is more than a majority
+
+  // This constructor exists because g++ 12 destroys owning aggregates twice in the full expression of a `co_await`.
+  voter_hand_over() = default;
+  /// Sets all members, in their order.
+  voter_hand_over(std::vector<member> present, std::vector<member> next, std::size_t answers = 0)
+      : from{std::move(present)}, to{std::move(next)}, answers_min{answers} {}
 };
 
 }  // namespace artillery::replication

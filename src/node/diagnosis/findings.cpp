@@ -88,6 +88,7 @@ constexpr std::array<finding_kind, detail::finding_codes> kinds{{
     {other_cluster, warning, field::hint, "If they belong here, give all nodes the same name"},
     {address_doubtful, warning, field::address, "Set `advertise` to an address that they reach"},
     {maps_incomplete, warning, field::warnings, "Raise `maps_bytes_max` (artillery agent --state-memory-max)"},
+    {zone_holds_majority, warning, field::warnings, "Start nodes in at least three zones"},
 }};
 static_assert(std::ranges::is_sorted(kinds, {}, &finding_kind::code));
 static_assert(kinds.size() == detail::end_of_enumerators<finding_code>());

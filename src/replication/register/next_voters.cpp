@@ -41,7 +41,18 @@ std::optional<std::vector<member>> next_voters(const std::vector<member>& now, c
   return next;
 }
 
-voter_objection objection_to_voters(const std::vector<met_voter>& met, std::uint64_t genesis) {
+std::optional<std::vector<member>> next_voters(const voter_hand_over& what) {
+  const auto is_valid = [&what](const member& one) {
+    const bool stays = std::ranges::count(what.from, one.id, &member::id) != 0;
+    return !one.id.node.is_none() && !one.at.is_none() && (stays || one.id.incarnation == 0) &&
+           &*find_voter(what.to, one.id.node) == &one;
+  };
+  if (what.to.empty() || what.to.size() > view_replicas_max || !std::ranges::all_of(what.to, is_valid))
+    return std::nullopt;
+  return what.to;
+}
+
+voter_objection objection_to_voters(const std::vector<met_voter>& met, std::uint64_t genesis, std::size_t answers_min) {
   std::size_t answered = 0;
   for (const met_voter& one : met) {
     if (one.has_answered) ++answered;
@@ -56,9 +67,11 @@ voter_objection objection_to_voters(const std::vector<met_voter>& met, std::uint
       return {errc::timed_out, name_of(one) + " does not answer: start it, or name another node"};
     }
   }
-  if (answered > met.size() / 2) return {};
+  const bool is_majority = answered > met.size() / 2;
+  if (is_majority && answered >= answers_min) return {};
   return {errc::timed_out, "only " + std::to_string(answered) + " of the " + std::to_string(met.size()) +
-                               " next voters answer, which is no majority: start the others first"};
+                               " next voters answer" + (is_majority ? "" : ", which is no majority") +
+                               ": start the others first"};
 }
 
 }  // namespace artillery::replication

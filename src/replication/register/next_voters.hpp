@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -18,6 +19,8 @@ namespace artillery::replication {
 /// 0, since it is not known yet. Returns nothing if the voter to be replaced is none, or if no voter would remain, or
 /// too many.
 [[nodiscard]] std::optional<std::vector<member>> next_voters(const std::vector<member>& now, const voter_change& what);
+/// Returns nothing if the next list is empty or too long, names a node twice, or has a new voter with an incarnation.
+[[nodiscard]] std::optional<std::vector<member>> next_voters(const voter_hand_over& what);
 
 /// Why a change of the voters is refused, as a message for operators.
 struct voter_objection {
@@ -26,6 +29,7 @@ struct voter_objection {
 };
 
 /// `met`: the next voters. `genesis`: that of the chain.
-[[nodiscard]] voter_objection objection_to_voters(const std::vector<met_voter>& met, std::uint64_t genesis);
+[[nodiscard]] voter_objection objection_to_voters(const std::vector<met_voter>& met, std::uint64_t genesis,
+                                                  std::size_t answers_min = 0);
 
 }  // namespace artillery::replication

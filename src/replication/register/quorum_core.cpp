@@ -213,7 +213,7 @@ void quorum_core::handle(const voter_alarm& alarm, time_point /*now*/, sink& out
 
 // --- a change of the voters ---
 
-void quorum_core::change_voter(question_id id, const voter_change& what, time_point now, sink& out) {
+void quorum_core::change_voter(question_id id, const voter_request& what, time_point now, sink& out) {
   if (changing_ || forcing_ || leaving_) return out.deliver(voter_change_ended{id, errc::already_running, {}});
   changing_.emplace(id, what);
   continue_change(changing_->attempt(), now, out);

@@ -51,7 +51,7 @@ public:
   /// Ends with an `authority_answer` or `question_failed`. `who`: the replica that renews, or else this node.
   void ask(const replica_id& who, const authority_question& question, time_point now, sink& out);
   /// Ends with `voter_change_ended`.
-  void change_voter(question_id id, const voter_change& what, time_point now, sink& out);
+  void change_voter(question_id id, const voter_request& what, time_point now, sink& out);
   /// Ends with `force_ended`, after a `vote_exchange` unless the force is refused.
   void force(question_id id, const view& known, const replica_id& survivor, const endpoint& reached_at,
              std::uint64_t time_of_day, time_point now, sink& out);

@@ -20,7 +20,10 @@ voter_change_procedure::step voter_change_procedure::answered(const authority_an
     return result{{}, done->now->view};
   }
   newest_ = std::get<authority_view>(answer).newest.view;
-  auto wanted = next_voters(newest_.voters, what_);
+  if (are_same_voters(proposed_, newest_.voters)) return result{{}, newest_};
+  const auto* const planned = std::get_if<voter_hand_over>(&what_);
+  if (planned != nullptr && !are_same_voters(planned->from, newest_.voters)) return result{errc::stale_epoch};
+  auto wanted = planned != nullptr ? next_voters(*planned) : next_voters(newest_.voters, std::get<voter_change>(what_));
   if (!wanted) return result{errc::invalid_argument};
   if (are_same_voters(*wanted, newest_.voters)) return result{{}, newest_};  // it happened already
   return survey{std::move(*wanted)};
@@ -33,11 +36,13 @@ voter_change_procedure::step voter_change_procedure::failed(std::error_code erro
 
 voter_change_procedure::step voter_change_procedure::surveyed(const std::vector<met_voter>& met,
                                                               std::uint64_t genesis) {
-  voter_objection objection = objection_to_voters(met, genesis);
+  const auto* const planned = std::get_if<voter_hand_over>(&what_);
+  voter_objection objection = objection_to_voters(met, genesis, planned != nullptr ? planned->answers_min : 0);
   if (objection.code) return result{objection.code, {}, std::move(objection.explanation)};
   std::vector<member> voters;
   for (const met_voter& one : met) voters.push_back(one.voter);
   if (are_same_voters(voters, newest_.voters)) return result{{}, newest_};
+  proposed_ = voters;
   auto next = with_voters(newest_, std::move(voters));
   if (!next) return result{errc::busy};  // too many replicas may still hold leases
   return authority_question{authority_cas{0, newest_.epoch, std::move(*next)}};

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 #include <system_error>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -11,7 +12,9 @@
 
 namespace artillery::replication {
 
-/// Changes one voter of a chain: reads the newest view, asks the next voters who they are, and proposes a view that
+using voter_request = std::variant<voter_change, voter_hand_over>;
+
+/// Changes the voters of a chain: reads the newest view, asks the next voters who they are, and proposes a view that
 /// lists them. It begins again if another view was chosen meanwhile. Each input returns the next step. Copyable.
 class voter_change_procedure {
 public:
@@ -31,7 +34,7 @@ public:
   /// The ids of questions are not set.
   using step = std::variant<authority_question, survey, result>;
 
-  voter_change_procedure(question_id call, const voter_change& what) noexcept : call_{call}, what_{what} {}
+  voter_change_procedure(question_id call, voter_request what) noexcept : call_{call}, what_{std::move(what)} {}
 
   /// Begins the first attempt, or another one.
   [[nodiscard]] step attempt();
@@ -45,9 +48,10 @@ public:
 
 private:
   question_id call_;
-  voter_change what_;
+  voter_request what_;
   int attempts_ = 0;
-  view newest_;  // the view from which the change is proposed
+  std::vector<member> proposed_;  // the voters of the last proposal
+  view newest_;                   // the view from which the change is proposed
 };
 
 }  // namespace artillery::replication

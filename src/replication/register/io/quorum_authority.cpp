@@ -116,6 +116,12 @@ void quorum_authority::start_change_voter(const binding& self, const voter_chang
               [what, done = std::move(done)](quorum_driver& of) mutable { of.change_voter(what, std::move(done)); });
 }
 
+void quorum_authority::start_hand_over(const binding& self, const voter_hand_over& what,
+                                       detail::completion<void(std::error_code, view)> done) {
+  net::submit(self,
+              [what, done = std::move(done)](quorum_driver& of) mutable { of.change_voter(what, std::move(done)); });
+}
+
 void quorum_authority::start_next_event(const binding& self,
                                         detail::completion<void(std::error_code, quorum_event)> done) {
   const auto number = self->events.reserve();

@@ -345,7 +345,7 @@ void quorum_driver::force(const surviving_copy& copy, bool takes_any_copy, force
   });
 }
 
-void quorum_driver::change_voter(const voter_change& what, view_completion waiting) {
+void quorum_driver::change_voter(const voter_request& what, view_completion waiting) {
   if (!running()) return waiting(stopped() ? stopped() : errc::not_running, view{});
   const question_id id = ++last_id_;
   changes_.emplace(id, std::move(waiting));

@@ -59,7 +59,7 @@ public:
   void take_message(const node_id& from, const bytes& message);
   /// See `force_request`.
   void force(const surviving_copy& copy, bool takes_any_copy, force_completion waiting);
-  void change_voter(const voter_change& what, view_completion waiting);
+  void change_voter(const voter_request& what, view_completion waiting);
   /// Sends a question to the voters, and sets its id.
   void ask(const replica_id& who, authority_question question, asker waiting);
 
