@@ -45,6 +45,8 @@ using progress_signature = void(std::error_code, membership::query_progress);
 using read_signature = void(std::error_code, replication::read_result);
 using force_signature = void(std::error_code, forced_chain);
 using can_stop_signature = void(std::error_code, std::string);
+using resize_signature = void(std::error_code, resize_result);
+using settled_signature = void(std::error_code, std::string);
 
 }  // namespace detail
 
@@ -422,6 +424,38 @@ public:
     return initiate<detail::done_signature, start_replace_node>(std::forward<Token>(token), gone, by, options);
   }
 
+  /// Sets the number of replicas and voters of the chain, from 1 to `node_config::expect_max`. With many chains, it
+  /// sets the number of copies of each. The chain stores its size, which overrides `node_config::expect` from then on.
+  /// Reads and writes continue. Start new nodes before you grow. After a shrink, the dropped nodes are spares: stop
+  /// them only when the chain has settled. Any node accepts the call. It is idempotent, and replaces an unfinished
+  /// resize. Completes: when the size is stored; with `resize_options::wait`, when the chain has settled. Signature:
+  /// void(std::error_code, resize_result). `resize_result::reason` explains each error. Errors, after which nothing has
+  /// changed: errc::invalid_argument (the size is out of range, below `replicas_min` or above the available nodes, or
+  /// an option is invalid); errc::unknown_member (a node to keep is not available); errc::last_copy (no node to keep
+  /// has a disk); errc::unsupported_version (a node of the chain runs an older release); errc::not_serving (no chain
+  /// answered in time). Other errors: errc::busy (another resize came first, or has replaced this one); errc::timed_out
+  /// (the resize continues); errc::outcome_unknown (retry the call); errc::not_running. Cancellation: all types.
+  /// Cancellation ends only the wait: the size may still be stored.
+  template <class Token>
+  auto async_resize(std::size_t size, const resize_options& how, Token&& token) {
+    return initiate<detail::resize_signature, start_resize>(std::forward<Token>(token), size, how);
+  }
+  /// Overload with default options.
+  template <class Token>
+  auto async_resize(std::size_t size, Token&& token) {
+    return async_resize(size, resize_options{}, std::forward<Token>(token));
+  }
+
+  /// Waits until the replicas and the voters match the chain's size, and no replica moves. The result reflects every
+  /// resize and drain that completed before the call, at any node. `duration::max()` means no time limit.
+  /// Signature: void(std::error_code, std::string). After errc::timed_out, the text says what is still pending.
+  /// Errors: errc::timed_out, errc::invalid_argument (`timeout` is not above 0), errc::not_running.
+  /// Cancellation: all types.
+  template <class Token>
+  auto async_wait_settled(duration timeout, Token&& token) {
+    return initiate<detail::settled_signature, start_wait_settled>(std::forward<Token>(token), timeout);
+  }
+
   /// Founds a new chain in place of a chain that has permanently lost the majority of its voters. Without a majority of
   /// its voters, the old chain cannot change its view. The new chain consists of this node alone, with all data of its
   /// replica. Other running nodes, and nodes that start later, join the new chain as usual.
@@ -608,6 +642,9 @@ private:
   static void start_force_chain(detail::node_impl& impl, const force_options& how,
                                 completion<detail::force_signature> done);
   static void start_can_stop(detail::node_impl& impl, duration timeout, completion<detail::can_stop_signature> done);
+  static void start_resize(detail::node_impl& impl, std::size_t size, resize_options how,
+                           completion<detail::resize_signature> done);
+  static void start_wait_settled(detail::node_impl& impl, duration timeout, completion<detail::settled_signature> done);
   static void start_survey(detail::node_impl& impl, completion<detail::done_signature> done);
   static void start_backup(detail::node_impl& impl, replication::backup_sink to,
                            completion<replication::backup_signature> done);

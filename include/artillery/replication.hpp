@@ -269,6 +269,10 @@ public:
   /// the earlier list. Existing connections continue.
   void set_detours(std::vector<std::pair<endpoint, endpoint>> detours);
 
+  /// Replaces `replica_config::replicas_wanted`. Call it at all replicas. A lower number drops no replica: use
+  /// `view_change::withdraw` for that. A size that the chain stores has priority.
+  void set_replicas_wanted(std::size_t count);
+
   /// Replaces `replica_config::tags`.
   void set_tags(std::map<std::string, std::string> tags);
 

@@ -19,6 +19,7 @@
 #include "node/procedures/leave_procedure.hpp"
 #include "node/procedures/loss_recovery.hpp"
 #include "node/procedures/replace_procedure.hpp"
+#include "node/procedures/resize_procedure.hpp"
 #include "node/procedures/root_recovery.hpp"
 #include "node/procedures/route_keeper.hpp"
 #include "node/procedures/stop_check.hpp"
@@ -60,6 +61,9 @@ public:
   void leave(call_id call, std::string reason, const leave_options& how, time_point now);
   void force(const force_call& call);
   void replace(const replace_call& call, time_point now);
+  void resize(const resize_call& call);
+  /// The result has the pending changes in `resized.reason`.
+  void wait_settled(call_id call, duration timeout);
   void check_stop(call_id call, duration timeout);
   void survey(call_id call);
 
@@ -92,6 +96,7 @@ private:
   force_procedure force_;
   root_recovery root_;
   replace_procedure replace_;
+  resize_procedure resize_;
   stop_check stop_check_;
   replica_survey survey_;
   finding_survey remote_;

@@ -201,6 +201,7 @@ struct call_result {
   std::error_code error{};
   forced_chain forced{};
   std::string stop_remark{};
+  resize_result resized{};
 };
 
 /// The output of a node's core. The driver handles the members in this order. It publishes the core's report before the

@@ -11,6 +11,7 @@
 #include "artillery/node/keys.hpp"
 #include "artillery/node/types.hpp"
 #include "artillery/replication/voters.hpp"
+#include "node/size_record.hpp"
 
 // What the core of a node knows about its configuration and its modules.
 
@@ -47,6 +48,9 @@ struct data_chains_health {
   std::vector<finding> findings{};
   std::uint64_t table = 0;  ///< identity of the table of views; 0: none
   bool is_table_rebuilt = false;
+  std::size_t copies = 0;  ///< see `node_status::size`; 0: not known
+  bool is_resized = false;
+  std::string pending_changes{};  ///< the moves that have not ended
 };
 
 /// The state of a node's modules at one moment. A module that the node lacks leaves its members empty.
@@ -55,6 +59,7 @@ struct node_facts {
   std::uint64_t time_of_day = 0;  ///< microseconds since 1970
 
   // --- the directory ---
+  size_record stored_size;               ///< as of the last `action::store_size` before this start
   std::vector<std::string> unused_logs;  ///< folders with objects that this configuration does not use
   bool has_unused_data = false;          ///< one of these folders has writes
   bool had_damaged_log = false;          ///< at this start, or at any if the node has no record of its chain

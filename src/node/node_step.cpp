@@ -8,7 +8,12 @@
 namespace artillery::detail {
 
 node_step::node_step(const node_settings& configured, node_facts known, node_output& output)
-    : settings{configured}, facts{std::move(known)}, now{facts.now}, lives{lives_of(settings, facts)}, out{output} {}
+    : settings{configured},
+      facts{std::move(known)},
+      now{facts.now},
+      lives{lives_of(settings, facts)},
+      out{output},
+      known_size{facts.stored_size.size.follows(facts.replica.size) ? facts.stored_size.size : facts.replica.size} {}
 
 const replication::view& node_step::newest_view() const noexcept {
   const bool is_own_newer = settings.has_register() && facts.replica.view.epoch >= facts.client_view.epoch;
@@ -23,6 +28,12 @@ bool node_step::has_restarted() const noexcept {
   const replication::replica_status& here = facts.replica;
   if (here.role != replication::role::none || here.last == 0 || !here.disk_remark.empty()) return false;
   return here.view.epoch == 0 || role_in(here.view, here.self) != replication::role::none;
+}
+
+bool node_step::is_shrinking() const noexcept {
+  if (!is_resized()) return false;
+  const replication::view& chain = newest_view();
+  return chain.voters.size() > size() || (!known_size.is_trimmed && chain.replicas.size() > size());
 }
 
 void node_step::act(node_action what) {

@@ -24,6 +24,15 @@ public:
   /// Returns where other nodes reach a socket of this node.
   [[nodiscard]] endpoint published(const endpoint& bound) const { return facts.self.at.with_port(bound.port()); }
 
+  /// Returns the number of replicas that the chain should have. It may be outdated: only `staying` permits a shrink.
+  [[nodiscard]] std::size_t size() const noexcept { return is_resized() ? known_size.replicas : settings.expect; }
+  [[nodiscard]] bool is_resized() const noexcept { return known_size.serial != 0; }
+  /// Whether a resize still has to drop replicas or voters. No other procedure should move a replica meanwhile.
+  [[nodiscard]] bool is_shrinking() const noexcept;
+  /// Returns the `size()` replicas that remain after a shrink, and must become the voters. Empty except at the head,
+  /// just after all replicas have confirmed the size and the epoch.
+  [[nodiscard]] const std::vector<node_id>& staying() const noexcept { return confirmed_staying; }
+
   void act(node_action what);
   void log(log_level level, std::string message);
   /// Asks for another update at this time, or earlier. Each update must ask again.
@@ -37,6 +46,9 @@ public:
   const time_point now;
   const chain_lives lives;
   node_output& out;
+  replication::chain_size known_size;      ///< set by `size_keeper`
+  std::vector<node_id> confirmed_staying;  ///< set by `shrink_procedure`
+  std::vector<std::string> pending;        ///< what procedures add to `node_status::pending_changes`
 
 private:
   std::optional<time_point> deadline_;

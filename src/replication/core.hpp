@@ -179,6 +179,8 @@ public:
   /// Passes on what others know of a node. Hints are advisory: a wrong one costs at most a reconfiguration.
   void hint(const node_id& about, peer_hint what, const step_context& given);
   void set_tags(std::map<std::string, std::string> tags, const step_context& given);
+  /// See `replica::set_replicas_wanted`. A flush must follow.
+  void set_replicas_wanted(std::size_t count) noexcept;
 
   /// The state for readers on other threads. Publish it after every flush.
   [[nodiscard]] serving_state serving() const noexcept {

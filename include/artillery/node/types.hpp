@@ -416,6 +416,33 @@ private:
   bool ignore_other_keys_ = false;
 };
 
+/// Options of `node::async_resize`. In a coroutine, pass a named variable: g++ 12 destroys a temporary twice.
+struct resize_options {
+  /// Time limit of the call, including `wait` (default: one minute). It must be above 0. `duration::max()`: no limit.
+  duration timeout = std::chrono::minutes{1};
+  /// If true, the call also waits as `node::async_wait_settled` does.
+  bool wait = false;
+  /// Nodes that must be replicas afterwards. By default, a shrinking chain keeps the node that was asked, if that is a
+  /// sound replica.
+  std::vector<node_id> keep = {};
+  /// With many chains: the size of their root. With 0 (default), it is the number of copies, but 3 for two copies on
+  /// three or more nodes.
+  std::size_t root = 0;
+};
+
+/// Result of `node::async_resize`.
+struct resize_result {
+  std::size_t size = 0;         ///< the new size; the same as `former_size` if the call did not store one
+  std::size_t former_size = 0;  ///< the size before the call
+  std::string reason;           ///< after an error: its cause and remedy, or the changes that are still pending
+
+  // These constructors exist because g++ 12 destroys owning aggregates twice in the full expression of a `co_await`.
+  resize_result() = default;
+  /// Sets all members.
+  resize_result(std::size_t now, std::size_t before, std::string why = {})
+      : size{now}, former_size{before}, reason{std::move(why)} {}
+};
+
 // ---- events ----
 
 /// The node is running, and its sockets are bound. `node_started` is always the first event of a node.
@@ -553,6 +580,12 @@ struct node_status {
   std::vector<replica_figures> replicas = {};
   /// The problems as typed findings. The remarks and warnings above are rendered from them.
   health_report health = {};
+  /// Number of replicas that the chain should have: that of the last `node::async_resize`, or else `expect`. With many
+  /// chains, the number of copies of each.
+  std::size_t size = 0;
+  bool is_resized = false;  ///< true if `size` comes from `node::async_resize`, so that `expect` no longer sets it
+  /// Describes the changes of replicas and voters that are not finished. Empty if this node knows of none.
+  std::string pending_changes = {};
 };
 
 }  // namespace artillery

@@ -483,7 +483,8 @@ struct event {
     disk_slow,  ///< the disk of this replica is slow: see `replica_status::disk`. Reported again likewise.
     /// This tail gave up the copy for the learner `other` at the endpoint `at`: see `cause`. `own` is
     /// `backlog_bytes_max`. The log says what to do, and the learner starts over by itself.
-    copy_abandoned
+    copy_abandoned,
+    resized  ///< `replica_status::size` has changed; `own` is the number of replicas
   };
 
   kind what = kind::serving;  ///< selects the members that count
@@ -617,6 +618,22 @@ struct peer_delay {
   bool is_slow = false;  ///< it has been late for long enough to be named; a slow learner is not promoted
 };
 
+/// The size that a chain stores for itself: see `node::async_resize`.
+struct chain_size {
+  std::uint64_t serial = 0;  ///< counts the resizes of the chain; 0: it stores no size
+  std::size_t replicas = 0;  ///< overrides `replica_config::replicas_wanted`
+  /// True once the chain has dropped its surplus replicas. Replicas that are added later stay.
+  bool is_trimmed = false;
+  std::vector<node_id> keep = {};  ///< nodes that must be among the remaining replicas
+
+  /// Returns true if the chain stored this size later than `other`.
+  [[nodiscard]] bool follows(const chain_size& other) const noexcept {
+    return serial != other.serial ? serial > other.serial : is_trimmed && !other.is_trimmed;
+  }
+
+  friend bool operator==(const chain_size&, const chain_size&) = default;
+};
+
 /// Snapshot of a replica's state, for display and monitoring.
 struct replica_status {
   std::uint64_t chain = 0;                           ///< `replica_config::chain`
@@ -707,6 +724,9 @@ struct replica_status {
   std::string memory_remark = {};
   /// True while the store is damaged, or its engine hangs. `store_remark` then says which.
   bool has_store_defect = false;
+  /// The committed size in this replica's data. It may be outdated unless the replica is in the view.
+  chain_size size = {};
+  bool has_uncommitted_size = false;  ///< true while a later size waits for its commit
 
   /// Whether its disk or its store keeps this replica from carrying the chain without the others.
   [[nodiscard]] bool is_storage_blocked() const noexcept { return has_store_defect || !disk_remark.empty(); }

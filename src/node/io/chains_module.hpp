@@ -45,6 +45,13 @@ public:
   virtual void stay() = 0;
   /// `done` receives why no node should be stopped now; an empty text if any one can.
   virtual void check_stop(duration timeout, std::function<void(std::error_code, std::string)> done) = 0;
+  using resize_handler = std::function<void(std::error_code, resize_result)>;
+  /// Reports why `resize` would be refused, and changes nothing. The node resizes its root between the two calls.
+  virtual void check_resize(std::size_t copies, const resize_options& how, resize_handler done) = 0;
+  /// Stores the number of copies. It ignores `how.wait`.
+  virtual void resize(std::size_t copies, const resize_options& how, resize_handler done) = 0;
+  /// Reads the table anew. `done` receives the changes that are pending; an empty text if there are none.
+  virtual void check_settled(duration timeout, std::function<void(std::error_code, std::string)> done) = 0;
   /// Fails all calls, and ends the replicas. `done` follows when their directories are free.
   virtual void stop(std::function<void()> done) = 0;
 
