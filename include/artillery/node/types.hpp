@@ -586,6 +586,7 @@ struct node_status {
   bool is_resized = false;  ///< true if `size` comes from `node::async_resize`, so that `expect` no longer sets it
   /// Describes the changes of replicas and voters that are not finished. Empty if this node knows of none.
   std::string pending_changes = {};
+  std::size_t root_size = 0;  ///< with many chains: number of replicas that their root should have; 0 without a root
 };
 
 }  // namespace artillery
