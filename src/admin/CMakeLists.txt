@@ -42,6 +42,7 @@ artillery_library(admin
     requests/owners_request.cpp
     requests/question.cpp
     requests/request_fields.cpp
+    requests/resize_request.cpp
     requests/restore_request.cpp
     requests/state_request.cpp
     requests/status_request.cpp

@@ -125,7 +125,8 @@ constexpr auto known_settings = std::to_array<setting>({
     {"chains", [](settings& all, std::string_view text) { all.chains.count = number_in<std::size_t>(text); }},
     {"copies", [](settings& all, std::string_view text) { all.chains.copies = number_in<std::size_t>(text); }},
     {"replace_after_ms", [](settings& all, std::string_view text) {
-       all.chains.replace_after = std::chrono::milliseconds{number_in<std::uint32_t>(text)}; }},
+       all.node.replace_after = std::chrono::milliseconds{number_in<std::uint32_t>(text)}; }},
+    {"replace_voters", [](settings& all, std::string_view text) { all.node.replace_voters = choice_in(text); }},
     {"leases",
      [](settings& all, std::string_view text) {
        all.node.leases =
@@ -189,10 +190,10 @@ void apply_setting(settings& all, std::string_view line, std::size_t place) {
 settings read_settings(const char* const* list) {
   settings all;
   for (std::size_t i = 0; list != nullptr && list[i] != nullptr; ++i) apply_setting(all, list[i], i);
-  const chains::config usual;
-  if (all.chains.count == 1 && (all.chains.copies != usual.copies || all.chains.replace_after != usual.replace_after))
+  if (all.chains.count == 1 && all.chains.copies != 0)
     throw refusal{ARTILLERY_INVALID_CONFIGURATION,
-                  "copies and replace_after_ms are for many chains: set chains, too. One chain has `expect` copies"};
+                  "copies is for many chains: set chains, too. One chain has `expect` copies"};
+  all.chains.replace_after = all.node.replace_after;
   all.node.chains = chains::layout(all.chains);
   if (const std::string problem = all.node.validate(); !problem.empty())
     throw refusal{ARTILLERY_INVALID_CONFIGURATION, problem};

@@ -75,13 +75,15 @@ class Test(unittest.IsolatedAsyncioTestCase):
         self.assertEqual(self.json_at("a", "key", "list")["keys"], [{"id": fresh, "used": True}])
 
     async def test_a_node_with_many_chains_is_drained(self):
-        settings = {"chains": 2, "copies": 1, "expect": 2, "timings": "lan"}
+        settings = {"chains": 2, "copies": 1, "expect": 2, "timings": "lan", "replace_voters": False}
         first = await self.node("a", directory=f"{self.folder}/a", **settings)
         seed = self.json_at("a", "status")["membership"]
         second = await self.node("b", directory=f"{self.folder}/b", seeds=[seed], **settings)
         self.json_at("b", "status", "--wait", *WAIT)
         await first.put("k", "v", timeout=PATIENCE)
-        self.run_at("b", "drain", "a", *WAIT)
+        self.assertTrue(self.json_at("b", "drain", "a", *WAIT)["votes"])  # no other node can take the vote
+        self.run_at("b", "chain", "resize", "1", "--wait", *WAIT)
+        self.assertEqual([one["id"] for one in self.json_at("b", "chain", "status")["voters"]], [second.id])
         self.assertEqual((await second.get("k", timeout=PATIENCE)).value, b"v")
 
 

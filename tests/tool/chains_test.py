@@ -58,6 +58,10 @@ def hosts_at(agent):
     return {host["name"]: host for host in json_of(agent, "status")["chains"]["nodes"]}
 
 
+def voters_at(agent):
+    return [one["id"] for one in json_of(agent, "chain", "status")["voters"]]
+
+
 def found_cluster(*options):
     agents = [start(name, *options) for name in "abc"]
     for agent in agents:
@@ -154,7 +158,8 @@ def operation():
     check("root=" not in text_of(a, "members"), "the table of members leaves out the tags of the chains")
     page_links_to_other_nodes(a, d)
 
-    check("chain replace b" in text_of(d, "drain", "b", *WAIT), "a drained voter of the root is pointed out")
+    drained = json_of(d, "drain", "b", *WAIT)
+    check(not drained["votes"] and drained["id"] not in voters_at(d), "a drained node hands over its vote")
     check(hosts_at(d)["b"]["replicas"] == 0 and keys_at(b) == keys, "a drained node holds nothing, and answers")
     refuses(a, ["drain", "nobody"], 1, "there is no member 'nobody'")
     text_of(a, "can-stop", "--wait", *WAIT)
@@ -256,10 +261,10 @@ def cloned_directory():
 def bad_input():
     folder = ["--dir", f"{cluster.folder}/unused"]
     many = ["--chains", "4", "--expect", "3", *folder]
-    for options, text in ((["--chains", "1025"], "1 to 1024"), (["--chains", "4", *folder], "--expect 3"),
+    for options, text in ((["--chains", "1025"], "1 to 1024"), (["--chains", "17", *folder], "16"),
                           (many[:4], "add --dir"), ([*many, "--no-leases"], "--no-leases"),
                           (["--copies", "2"], "--chains"),
-                          (["--replace-after", "1m"], "--chains"), (["--engine", "rocksdb"], "add --dir"),
+                          (["--replace-after", "25h"], "0s to 24h"), (["--engine", "rocksdb"], "add --dir"),
                           (["--engine", "rocksdb", "--in-memory", *folder], "--in-memory"),
                           (["--authority", "etcd:"], "etcd:https://"), (["--authority-ca", "ca"], "needs --authority"),
                           (["--authority", "etcd:https://127.0.0.1:1", "--authority-cert", "a"], "--authority-key"),
@@ -290,8 +295,16 @@ def bad_input():
 
 
 def one_chain():
-    a, b = (start(name, expect="2") for name in "ab")
-    text_of(a, "status", "--wait", *WAIT)
+    a = start("a", "--replace-after", "1m", "--no-replace-voters", expect="1")
+    keys = fill(a)
+    refuses(a, ["chain", "resize", "2"], 1, "available")
+    refuses(a, ["chain", "resize", "1", "--keep", "nobody"], 1, "there is no member 'nobody'")
+    b = start("b", expect="2")
+    shows(b, "artillery chain resize")
+    check(json_of(a, "chain", "resize", "2", "--wait", *WAIT) == {"size": 2, "former_size": 1}, "a lone node grows")
+    status = json_of(a, "status")
+    check((status["expect"], status["size"], status["pending_changes"]) == (1, 2, ""), f"it has settled: {status}")
+    wait_until("a metric has the size", lambda: a.scraped("artillery_chain_replicas_expected") == 2)
     check("chains" not in json_of(a, "status"), "the status of one chain has no table")
     check(all("http" not in one["tags"] for one in json_of(a, "members")), "the agents publish no further tag")
     refuses(a, ["drain"], 1, "one chain with its own voters")
@@ -300,6 +313,10 @@ def one_chain():
     for agent in (a, b, spare):
         agent.wait_for("/readyz/rollout", 200)
     check(spare.get("/readyz/replica").status == 503, "a spare is ready for a rollout, but is no replica")
+    refuses(a, ["chain", "replace", "spare", "spare"], 1, "has no vote to hand over")
+    text_of(spare, "chain", "resize", "1", "--keep", "b", *WAIT)
+    check(json_of(b, "chain", "wait", *WAIT) == {"size": 1}, "a wait sees the resize of another agent")
+    check(voters_at(b) == [json_of(b, "status")["id"]] and keys_at(b) == keys, "the kept node has vote and data")
 
 
 def engine():
@@ -338,6 +355,7 @@ def unreachable_etcd():
         shows(agent, "the table of views does not answer")
         refuses(agent, ["put", "k", "v", "--timeout", "100ms"], 4, address)
         refuses(agent, ["chain", "repair"], 1, "etcd")
+        refuses(agent, ["chain", "wait", "--timeout", "100ms"], 4, "not settled")
         agent.wait_for("/readyz/rollout", 503, address)
 
 

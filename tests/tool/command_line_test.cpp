@@ -309,6 +309,8 @@ TEST_CASE("an invalid option of another command is rejected with its name and th
       {{"reachability", "--timeout", "2h"}, "--timeout", "1ms to 1h"},
       {{"chain"}, "subcommand", "artillery chain --help"},
       {{"chain", "nope"}, "there is no command 'chain nope'", "status add remove replace promote repair restart"},
+      {{"chain", "resize", "0"}, "N", "1 to 7"},
+      {{"chain", "resize", "3", "--root", "8"}, "--root", "1 to 7"},
       {{"chain", "add"}, "NODE", "artillery chain --help"},
       {{"chain", "status", "a"}, "a", "artillery chain --help"},
       {{"chain", "status", "--force"}, "--force", "artillery chain --help"},

@@ -202,6 +202,8 @@ def every_feature_works(cluster, artillery):
     # Only the tail can promote. That is f, if it has been promoted without the command.
     wait_until("f becomes a replica", lambda: any(do.succeeds("chain promote f", one) for one in (a, spare)))
     check(not do.succeeds("chain restart --yes"), "a chain that serves is not restarted")
+    do.run("chain resize 2 --timeout 30s")
+    do.run("chain wait --timeout 30s", spare)
     do.run("put k z", spare)
     do.run("restore backup --dir restored", False)
     restored = cluster.start("e", "--dir", "restored", "--key", "new.key", http=None, before=confined("strict"),

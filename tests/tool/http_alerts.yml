@@ -53,7 +53,7 @@ tests:
         alertname: ArtilleryMajorityAtRisk
         exp_alerts:
           - exp_labels: {severity: critical, cluster: shop}
-            exp_annotations: {summary: "One more failure can stop shop. Start the missing voter, or see `artillery chain replace`."}
+            exp_annotations: {summary: "One more failure can stop shop. Start the missing voter, or a new agent to replace it."}
       - eval_time: 11m
         alertname: ArtilleryReplicasMissing
         exp_alerts:
@@ -268,6 +268,21 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="ArtilleryChainsLackCopies", alertstate="firing", severity="warning", cluster="shop"}', value: 1}
           - {labels: 'ALERTS{alertname="ArtilleryMoveStuck", alertstate="firing", severity="warning", cluster="shop"}', value: 1}
+
+  - name: one resize is stuck, and another advances
+    interval: 1m
+    input_series:
+      - {series: 'artillery_agent_ready{cluster="shop", node="a"}', values: 1x80}
+      - {series: 'artillery_chain_changes_pending{cluster="shop", node="a"}', values: 1x80}
+      - {series: 'artillery_replication_views_total{cluster="shop", node="a"}', values: 4x80}
+      - {series: 'artillery_agent_ready{cluster="large", node="e"}', values: 1x80}
+      - {series: 'artillery_chain_changes_pending{cluster="large", node="e"}', values: 1x80}
+      - {series: 'artillery_replication_views_total{cluster="large", node="e"}', values: 4x40 6x40}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 70m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ArtilleryChangeStuck", alertstate="firing", severity="warning", cluster="shop"}', value: 1}
 
   - name: a chain has no replica
     interval: 1m

@@ -725,7 +725,8 @@ class OlderAgent(WithAgents):
     def test_what_an_older_agent_cannot_do_is_explained(self):
         old = PipedAgent(self, "old", program=RELEASED)
         (self.scratch / "large").write_bytes(bytes(2 << 20))
-        for words in (["monitor"], ["reload"], ["put", "k", "--file", self.scratch / "large"]):
+        for words in (["monitor"], ["reload"], ["put", "k", "--file", self.scratch / "large"],
+                      ["chain", "resize", "1"], ["chain", "wait"]):
             self.assert_fails(old.run(*words), 1, "of an older release")
 
     def test_what_an_older_head_cannot_do_is_explained(self):

@@ -21,6 +21,7 @@ add_library(artillery_command STATIC
   commands/can_stop.cpp
   commands/chain.cpp
   commands/chain_rebuild.cpp
+  commands/chain_resize.cpp
   commands/changes.cpp
   commands/config.cpp
   commands/discover.cpp

@@ -96,9 +96,11 @@ void add_chain_metrics(metrics_writer& to, const node_facts& facts) {
   using artillery::replication::role;
   const auto& replica = facts.status.replica;
   const auto state = facts.status.chain;
-  const bool has_view = facts.table.chains.empty() || facts.chain.epoch != 0;  // of the only chain, or of the root
-  to.gauge("chain.replicas_expected", has_view ? facts.status.expect : 0,
-           "Replicas that the chain should have (--expect)");
+  const std::size_t root_size = facts.chain.epoch == 0 ? 0 : facts.status.root_size;
+  to.gauge("chain.replicas_expected", facts.table.chains.empty() ? facts.status.size : root_size,
+           "Replicas that the chain, or the root, should have: its stored size, or else --expect");
+  to.flag("chain.changes_pending", !facts.status.pending_changes.empty(),
+          "1 while replicas or votes have yet to move, else 0");
   to.gauge("chain.replicas", facts.chain.replicas.size(), "Replicas in the newest view that this node knows");
   to.gauge("chain.learners", facts.chain.learners.size(), "Nodes that are copying the data");
   to.gauge("chain.voters", facts.chain.voters.size(), "Nodes that vote on changes of the chain");

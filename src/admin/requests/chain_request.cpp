@@ -1,7 +1,9 @@
+#include <algorithm>
 #include <functional>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "admin/control/reply.hpp"
 #include "admin/reports/chains_report.hpp"
@@ -59,15 +61,39 @@ nlohmann::json restart_refusal(std::error_code error, const served_node& node) {
   return control::error_reply(error);
 }
 
+/// The two nodes of `replace`, with the names that the user gave.
+struct replacement_names {
+  std::string gone;
+  std::string by;
+  node_id gone_id;
+  node_id by_id;
+};
+
+bool has_entry_of(const std::vector<artillery::replication::member>& list, const node_id& who) {
+  return std::ranges::any_of(list, [&who](const auto& each) { return each.id.node == who; });
+}
+
+std::string why_no_hand_over(const replacement_names& names, const served_node& node) {
+  const std::string unchanged = "; the voters were not changed. ";
+  const auto is_drained = [&names](const auto& host) { return host.id == names.by_id && host.is_draining; };
+  if (std::ranges::any_of(artillery::chains::status_of(node).hosts, is_drained))
+    return names.by + " is drained" + unchanged + "Name another node, or run `artillery drain " + names.by + " --undo`";
+  if (const auto view = node.chain(); view && has_entry_of(view->voters, names.gone_id))
+    return names.by + " votes already, and so does " + names.gone + unchanged + "Name a node that does not vote yet";
+  return names.gone + " has no vote to hand over" + unchanged + "For more voters, run `artillery chain resize N`";
+}
+
 /// The reply when a node could not be replaced: why, and what to do.
-nlohmann::json replace_refusal(std::error_code error, const std::string& gone, const std::string& by,
-                               const served_node& node) {
+nlohmann::json replace_refusal(std::error_code error, const replacement_names& names, const served_node& node) {
   using artillery::errc;
+  const std::string& gone = names.gone;
+  const std::string& by = names.by;
   const std::string unchanged = "; the voters were not changed. ";
   if (error == errc::unknown_member)
-    return control::error_reply("unknown_member", by + " is not present, or has no replica of the chain" + unchanged +
-                                                      "Name a replica that does not vote yet: `artillery chain status` "
-                                                      "shows both");
+    return control::error_reply("unknown_member", by + " is not present, or does not ask to join the chain" +
+                                                      unchanged +
+                                                      "Name a replica or a spare that does not vote yet. `artillery "
+                                                      "status` at that node shows why it does not join");
   if (error == errc::last_copy)
     return control::error_reply("last_copy", "only " + gone + " has a complete copy of the replicated log" + unchanged +
                                                  "Wait until `artillery status` shows another complete state machine");
@@ -78,22 +104,22 @@ nlohmann::json replace_refusal(std::error_code error, const std::string& gone, c
     return control::error_reply("unsupported_version",
                                 "an agent of the chain runs a release that cannot change the voters" + unchanged +
                                     "Upgrade all agents first; the log of this one names it");
-  if (error == errc::invalid_argument)
-    return control::error_reply("invalid_argument", by + " votes already, and so does " + gone + unchanged +
-                                                        "Name a node that does not vote yet");
+  if (error == errc::invalid_argument) return control::error_reply("invalid_argument", why_no_hand_over(names, node));
+  if (error == errc::timed_out &&
+      has_entry_of(node.chain().value_or(artillery::replication::view{}).learners, names.by_id))
+    return control::error_reply("timed_out", by + " is still receiving its copy. Keep " + gone +
+                                                 " as it is, and run the command again with a longer --timeout");
   if (error == errc::timed_out)
-    return control::error_reply("timed_out",
-                                "no majority of the voters answers, or " + by +
-                                    " does not. Start them, and run the command again. If most voters are lost for "
-                                    "good, see `artillery chain repair --force`");
+    return control::error_reply(
+        "timed_out", "the replacement is not finished: " + by +
+                         " has not joined, or no majority of the voters answers. Check `artillery status`, and run the "
+                         "command again. If most voters are lost for good, see `artillery chain repair --force`");
   if (error == errc::outcome_unknown)
     return control::error_reply("outcome_unknown",
                                 "the change was interrupted, and may still take place: run the command again");
   if (error == errc::not_serving)
-    return control::error_reply("not_serving",
-                                "this agent takes no part in a chain of several agents, or the chain "
-                                "is not in force: " +
-                                    node.status().chain_remark);
+    return control::error_reply("not_serving", "this agent takes no part in a chain, or the chain is not in force: " +
+                                                   node.status().chain_remark);
   if (error == errc::not_tail)
     return control::error_reply("not_tail", by +
                                                 " votes now, but was removed from the chain. To admit it, run "
@@ -110,11 +136,10 @@ nlohmann::json change_refusal(std::error_code error, const view_change& what, co
   if (error == errc::not_tail) {
     return control::error_reply("not_tail", "only the tail can do this: run the command at " + tail_of(node));
   }
-  if (node.status().expect == 1) {
-    return control::error_reply(
-        "not_serving",
-        "this agent is a chain of its own (--expect 1), which never changes. For a chain of several "
-        "agents, start all of them with the same --expect, 2 or more");
+  if (const node_status status = node.status(); status.expect == 1 && !status.is_resized && what.what == kind::add) {
+    return control::error_reply("not_serving",
+                                "this agent has a private chain (--expect 1). To add agents, start them with --expect "
+                                "2 or more, and run `artillery chain resize N` here");
   }
   if (what.what == kind::restart) return restart_refusal(error, node);
   if (error == errc::not_serving) {
@@ -150,11 +175,11 @@ void replace_node(served_node& node, const control::message& request, const repl
   const std::string by = text_field(request.head, "by");
   const auto members = with_voters(node.members(), node.chain());
   // Both may have the same name: an agent that lost its directory returns as another node.
-  const node_id old = gone_node_called(gone, members);
-  node.async_replace_node(old, node_called(by, present(members)), artillery::call_options{timeout_field(request.head)},
-                          node.bind([done, gone, by, &node](std::error_code error) {
+  const replacement_names names{gone, by, gone_node_called(gone, members), node_called(by, present(members))};
+  node.async_replace_node(names.gone_id, names.by_id, artillery::call_options{timeout_field(request.head)},
+                          node.bind([done, names, &node](std::error_code error) {
                             if (!error) return done({{"ok", true}}, std::nullopt);
-                            done(replace_refusal(error, gone, by, node), std::nullopt);
+                            done(replace_refusal(error, names, node), std::nullopt);
                           }));
 }
 

@@ -179,7 +179,7 @@ private:
 bool is_long_request(std::string_view op) noexcept {
   return op == "count" || op == "del_range" || op == "changes" || op == "lock" || op == "put_stream" ||
          op == "get_stream" || op == "state_list" || op == "state_watch" || op == "owners_watch" ||
-         op == "chain_restore" || op == "wait_synced";
+         op == "chain_restore" || op == "wait_synced" || op == "resize" || op == "wait_settled";
 }
 
 std::shared_ptr<long_request> make_long_request(const nlohmann::json& head, std::shared_ptr<session> client,
@@ -190,6 +190,7 @@ std::shared_ptr<long_request> make_long_request(const nlohmann::json& head, std:
   if (op == "state_watch") return make_state_watch_request(std::move(client), node);
   if (op == "owners_watch") return make_owners_watch_request(std::move(client), node);
   if (op == "wait_synced") return make_wait_synced_request(std::move(client), node);
+  if (op == "resize" || op == "wait_settled") return make_resize_request(std::move(client), node);
   if (op == "changes") return make_changes_request(std::move(client), node);
   if (op == "chain_restore") return make_restore_request(std::move(client), node);
   if (op == "put_stream") return std::make_shared<upload_request>(std::move(client), node);

@@ -77,6 +77,7 @@ private:
                                                               std::shared_ptr<session> client, served_node& node);
 [[nodiscard]] std::shared_ptr<long_request> make_changes_request(std::shared_ptr<session> client, served_node& node);
 [[nodiscard]] std::shared_ptr<long_request> make_lock_request(std::shared_ptr<session> client, served_node& node);
+[[nodiscard]] std::shared_ptr<long_request> make_resize_request(std::shared_ptr<session> client, served_node& node);
 [[nodiscard]] std::shared_ptr<long_request> make_restore_request(std::shared_ptr<session> client, served_node& node);
 [[nodiscard]] std::shared_ptr<long_request> make_state_list_request(std::shared_ptr<session> client, served_node& node);
 [[nodiscard]] std::shared_ptr<long_request> make_state_watch_request(std::shared_ptr<session> client,

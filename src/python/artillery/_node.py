@@ -91,6 +91,7 @@ class Node:
             chains: int | None = None,
             copies: int | None = None,
             replace_after_ms: int | None = None,
+            replace_voters: bool | None = None,
             leases: str | None = None,
             beat_min_ms: int | None = None,
             value_size_max: int | None = None,

@@ -117,6 +117,8 @@ artillery::node_config configuration_of(const agent_options& options, std::share
   config.expect = options.expect;
   config.needs_chain = !options.no_chain;
   config.replicas_min = options.replicas_min;
+  config.replace_after = options.replace_after.value_or(config.replace_after);
+  config.replace_voters = !options.no_replace_voters;
   config.value_size_max = options.value_size_max;
   config.large_value_size_max = options.large_value_size_max;
   const memory_plan memory = plan_memory(options);

@@ -57,10 +57,6 @@ void check_table_options(const agent_options& options) {
   if (!options.uses_leases)
     throw CLI::ValidationError("--no-leases", "cannot be used with " + cause +
                                                   ", since each strong read would ask the table of views: remove it");
-  if (options.expect == 1 && options.authority.endpoints.empty())
-    throw CLI::ValidationError(cause,
-                               "the views of many chains are in a root of several agents: add --expect 3, or 5 in a "
-                               "large cluster. An agent that holds no data takes --expect 0");
 }
 
 }  // namespace
@@ -74,13 +70,17 @@ void add_data_options(CLI::App& app, agent_options& options) {
       ->default_str("1");
   add_parsed_option(app, "--copies", options.copies, number_between<std::size_t>(1, artillery::node_config::expect_max),
                     "1 to " + std::to_string(artillery::node_config::expect_max),
-                    "Replicas of each of many chains, fixed when they are founded; by default --expect, but at most 3 "
-                    "without --authority")
+                    "Replicas of each of many chains, until `artillery chain resize` changes that; by default "
+                    "--expect, but at most 3 without --authority")
       ->type_name("N");
-  add_parsed_option(app, "--replace-after", options.replace_after, duration_between(std::chrono::seconds{0}),
-                    "0s to 24h, such as 30s, 1h",
-                    "With many chains, move the replicas of an agent that is absent for this long; by default 10m")
+  add_parsed_option(
+      app, "--replace-after", options.replace_after, duration_between(std::chrono::seconds{0}),
+      "0s to 24h, such as 30s, 1h",
+      "Move the vote of an agent that is absent for this long, and with many chains its replicas; by default 10m")
       ->type_name("DURATION");
+  app.add_flag("--no-replace-voters", options.no_replace_voters,
+               "Move no vote because of an agent's absence or its zone; set it at all agents. Use `artillery chain "
+               "replace` instead");
   add_authority_options(app, options.authority);
   add_parsed_option(app, "--engine", options.engine, parse_engine, "memory or rocksdb",
                     "Where replicas keep their objects; rocksdb is for data larger than memory, and needs --dir")
@@ -103,9 +103,6 @@ void check_data_options(agent_options& options) {
     check_table_options(options);
   } else if (options.copies != 0) {
     throw CLI::ValidationError("--copies", "needs --chains above 1, or --authority. One chain has --expect copies");
-  } else if (options.replace_after) {
-    throw CLI::ValidationError("--replace-after",
-                               "needs --chains above 1, or --authority. One chain replaces a failed replica at once");
   }
   if (options.engine == engine_kind::rocksdb && options.in_memory)
     throw CLI::ValidationError("--engine", "rocksdb keeps objects on disk: remove --in-memory");

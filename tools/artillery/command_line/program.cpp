@@ -28,6 +28,7 @@ constexpr const char* program_footer = R"(Examples:
   artillery query load --timeout 2s            send a query to all members; `artillery answer load 0.7` answers it
   artillery state put load 0.7                 share a value without a chain; `artillery state list` shows those of all
   artillery chain status                       show the replicas of the chain, in order
+  artillery chain resize 3 --wait              grow or shrink the chain while it serves
   artillery drain db7                          with many chains (agent --chains), move all replicas away from a node
   artillery key generate shop.key              make a key, with which agents on several machines can work together
   artillery backup shop.backup                 write all objects to a file; `artillery restore` founds a chain with it

@@ -12,6 +12,7 @@
 #include "command_line/shared_options.hpp"
 #include "commands/backup_restore.hpp"
 #include "commands/chain_rebuild.hpp"
+#include "commands/chain_resize.hpp"
 #include "control/client.hpp"
 #include "output/chains_text.hpp"
 #include "output/event_text.hpp"
@@ -109,6 +110,8 @@ std::string chain_text(const json& status, const json& members) {
               field_text(one, "id").substr(0, 8) + ")";
   listing.add("epoch", field_text(chain, "epoch"));
   listing.add("voters", voters.empty() ? "none: this view never changes" : voters);
+  if (const std::string pending = field_text(status, "pending_changes"); !pending.empty())
+    listing.add("pending", pending);
   if (chain.contains("storage")) listing.add("objects", storage_text(chain));
   listing.add("role here", field_text(chain, "role") + copy_progress(replica));
   if (replica.value("epoch", std::uint64_t{0}) > 0) {
@@ -141,7 +144,7 @@ First make sure that the other agents do not merely lack the cluster's key. `art
 Before: stop all other agents that were voters or replicas of the lost chain, for good.
 After: start them again only with empty directories (move the directory of --dir away). Then they join and get a copy
 of the data. `artillery backup FILE --dir DIRECTORY` rescues what an old directory holds.
-The new chain has one voter, this agent: while the agent is down, the chain cannot change. Start it with --dir.
+Until others join, this agent is the only voter: while it is down, the chain cannot change. Start it with --dir.
 Nothing is done while a majority of the voters answers, or if another agent answers that it has a more complete copy.
 Agents that are down may have one: start those that you can first.
 )";
@@ -261,6 +264,9 @@ exit_code show(const chain_options& options) {
   const json members = client.request({{"op", "members"}}, options.common.timeout).head.value("members", json::array());
   json shown = status.value("chain", json::object());
   shown["here"] = status.value("replica", json::object());
+  for (const char* name : {"size", "root_size", "pending_changes"}) {
+    if (status.contains(name)) shown[name] = status.at(name);
+  }
   std::string text = chain_text(status, members);
   if (status.contains("chains")) {
     const bool has_text = shown.contains("epoch") || !field_text(shown, "remark").empty();
@@ -374,7 +380,7 @@ exit_code run_chain(const chain_options& options) {
   if (!options.node.empty()) request["node"] = options.node;
   if (!options.by.empty()) request["by"] = options.by;
   const bool replaces = options.what == chain_options::kind::replace;
-  if (replaces) output::print_to_error("waiting until " + options.by + " votes …\n");
+  if (replaces) output::print_to_error("waiting until " + options.by + " has replaced " + options.node + " …\n");
   const auto timeout =
       replaces ? std::max<artillery::duration>(options.common.timeout, replace_wait_min) : options.common.timeout;
   (void)client.request(std::move(request), timeout);
@@ -382,18 +388,19 @@ exit_code run_chain(const chain_options& options) {
 }
 
 constexpr const char* chain_footer =
-    R"(A chain repairs itself: it drops a replica that failed, and a returning or spare node takes its place. These
-commands are for changes that it does not make by itself. NODE is a member's name, its id, or the first 4 or more
-digits of the id.
+    R"(A chain repairs itself: it drops a replica that failed, and a returning or spare node takes its place. The
+vote of a lost node follows after the agent's --replace-after. These commands are for other changes. NODE is a member's
+name, its id, or the first 4 or more digits of the id.
 
-With many chains, `status` lists them all, and `restart` needs --chain. The other commands change the root, which holds
-the views. `artillery drain` moves the data of a node. `rebuild` replaces a lost root or table of views.
+With many chains, `status`, `resize` and `wait` cover them all, and `restart` needs --chain. The other commands change
+the root, which holds the views. `artillery drain` empties a node. `rebuild` replaces a lost root or table of views.
 
 Examples:
   artillery chain status
+  artillery chain resize 3 --wait   grow or shrink to three replicas and voters
   artillery chain remove b          take b out of service; it stays out until it is added again
   artillery chain add b
-  artillery chain replace b d       b will not return: d votes in its place
+  artillery chain replace b d       d takes the replica and the vote of b now
   artillery chain repair            look for failed replicas at once, and readmit nodes that failed repeatedly
   artillery chain restart           for a chain that lost all complete copies of its data: show what is lost;
                                     with --yes begin the chain again at this agent
@@ -410,10 +417,10 @@ struct change {
 constexpr change changes[] = {
     {"status", chain_options::kind::status, "Show epoch, replicas, learners, lease and gate", false},
     {"add", chain_options::kind::add,
-     "Add a node although the chain has --expect replicas, or although the node was removed", true},
+     "Add a node although the chain has all its replicas, or although the node was removed", true},
     {"remove", chain_options::kind::remove, "Remove a replica; it stays out until it is added again", true},
     {"replace", chain_options::kind::replace,
-     "Replace a node that will not return, also one that votes. A majority of the voters must be alive", true},
+     "Move the replica and the vote of a node to another one now. A majority of the voters must be alive", true},
     {"promote", chain_options::kind::promote, "Make a learner the tail as soon as it has caught up", true},
     {"repair", chain_options::kind::repair,
      "Look for failed replicas at once, and readmit nodes that failed repeatedly", false},
@@ -466,6 +473,7 @@ void add_chain_command(CLI::App& app, std::optional<command>& chosen) {
     add_common_options(*each, options->common);
     each->callback([options, &chosen] { chosen = make_command<run_chain>(*options); });
   }
+  add_chain_resize_commands(*chain, chosen);
   add_chain_restore_command(*chain, chosen);
   add_chain_rebuild_command(*chain, chosen);
 }

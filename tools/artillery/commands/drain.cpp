@@ -31,29 +31,52 @@ struct drain_progress {
   std::string name;
   std::uint64_t replicas = 0;
   bool is_draining = true;
-  bool is_in_root = false;
-  std::string obstacle{};  ///< the agent's first remark or warning
+  bool votes = false;
+  bool holds_root = false;
+  bool moves_votes = false;    ///< false for agents up to 0.3
+  bool has_successor = false;  ///< another node can take its place in the root
+  std::string obstacle{};      ///< the agent's first remark, warning or pending change
+
+  [[nodiscard]] bool is_finished() const noexcept {
+    return replicas == 0 && !((votes || holds_root) && moves_votes && has_successor);
+  }
 };
+
+/// `list` is "voters" or "replicas".
+bool root_lists(const json& status, const char* list, const std::string& id) {
+  const json nodes = status.at("chain").value(list, json::array());
+  return std::any_of(nodes.begin(), nodes.end(), [&id](const json& each) { return field_text(each, "id") == id; });
+}
 
 drain_progress ask_progress(control::client& agent, const std::string& id) {
   const json status = agent.request({{"op", "status"}}, drain_request_timeout).head;
   const json& chains = status.at("chains");
   drain_progress found{id.substr(0, 8)};
+  found.votes = root_lists(status, "voters", id);
+  found.holds_root = root_lists(status, "replicas", id);
+  found.moves_votes = status.contains("root_size");
+  const char* place = found.votes ? "voters" : "replicas";
+  found.has_successor =
+      status.at("chain").value(place, json::array()).size() > status.value("root_size", std::size_t{0});
   for (const json& node : chains.at("nodes")) {
+    if (node.value("present", false) && !node.value("draining", false) &&
+        !root_lists(status, place, field_text(node, "id")))
+      found.has_successor = true;
     if (field_text(node, "id") != id) continue;
     if (!field_text(node, "name").empty()) found.name = output::printable(field_text(node, "name"));
     found.replicas = node.value("replicas", std::uint64_t{0});
     found.is_draining = node.value("draining", false);
   }
-  for (const json& voter : status.at("chain").value("voters", json::array()))
-    found.is_in_root = found.is_in_root || field_text(voter, "id") == id;
   found.obstacle = field_text(chains, "remark");
   if (found.obstacle.empty() && !chains.at("warnings").empty())
     found.obstacle = chains.at("warnings").front().get<std::string>();
+  if (found.obstacle.empty()) found.obstacle = field_text(status, "pending_changes");
   return found;
 }
 
 std::string holding_text(const drain_progress& now) {
+  if (now.replicas == 0)
+    return now.name + (now.votes ? " still votes in the root" : " still holds a replica of the root");
   return now.name + " still holds " + std::to_string(now.replicas) + (now.replicas == 1 ? " replica" : " replicas");
 }
 
@@ -61,7 +84,7 @@ drain_progress wait_until_empty(control::client& agent, const std::string& id, a
   for (progress_line line;; agent.wait_for_news(deadline)) {
     drain_progress now = ask_progress(agent, id);
     if (!now.is_draining) throw failure{exit_code::failed, "another command has undone the drain of " + now.name};
-    if (now.replicas == 0) return now;
+    if (now.is_finished()) return now;
     if (artillery::clock::now() >= deadline) {
       throw failure{exit_code::timed_out, holding_text(now) + "; the drain goes on. " +
                                               (now.obstacle.empty() ? "`artillery status` shows the moves"
@@ -73,10 +96,14 @@ drain_progress wait_until_empty(control::client& agent, const std::string& id, a
 
 std::string outcome_text(const drain_progress& now) {
   if (!now.is_draining) return now.name + " takes replicas again\n";
-  const std::string text = now.replicas == 0 ? now.name + " holds no replicas\n" : holding_text(now) + '\n';
-  if (!now.is_in_root) return text;
-  return text + "It still votes in the root. Before you remove it for good, run `artillery chain replace " + now.name +
-         " OTHER`\n";
+  if (!now.is_finished()) return holding_text(now) + '\n';
+  if (!now.votes && !now.holds_root) return now.name + " holds no replicas and no vote\n";
+  const std::string text = now.name + " holds no objects\n" + holding_text(now);
+  if (!now.moves_votes)
+    return text + ". Before you remove it for good, run `artillery chain replace " + now.name + " OTHER`\n";
+  return text +
+         ", since no other node can take its place. Before you remove it for good, start another node, or shrink the "
+         "root with `artillery chain resize`\n";
 }
 
 exit_code run_drain(const drain_options& options) {
@@ -88,7 +115,7 @@ exit_code run_drain(const drain_options& options) {
   const drain_progress now =
       options.undoes || options.does_not_wait ? ask_progress(agent, id) : wait_until_empty(agent, id, deadline);
   output::print(options.common.format,
-                {{"id", id}, {"draining", now.is_draining}, {"replicas", now.replicas}, {"votes", now.is_in_root}},
+                {{"id", id}, {"draining", now.is_draining}, {"replicas", now.replicas}, {"votes", now.votes}},
                 outcome_text(now));
   return exit_code::done;
 }
@@ -97,11 +124,11 @@ exit_code run_drain(const drain_options& options) {
 
 void add_drain_command(CLI::App& app, std::optional<command>& chosen) {
   auto options = std::make_shared<drain_options>();
-  CLI::App* drain = app.add_subcommand("drain", "Move all replicas of many chains away from a node");
+  CLI::App* drain = app.add_subcommand("drain", "With many chains, move all replicas and the vote away from a node");
   drain->footer(
       R"(The node gets no new replicas until --undo, also after a restart. A node that is absent is replaced at once. The
-command waits until the node holds nothing. If that takes longer than --timeout, the exit code is 4 and the
-drain goes on.
+command waits until the node holds no replica and no vote. If that takes longer than --timeout, the exit code is 4 and
+the drain goes on. If no other node can take the vote, the node keeps it, and the command says so.
 
 Examples:
   artillery drain && artillery leave        remove this agent from the cluster

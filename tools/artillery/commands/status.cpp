@@ -124,13 +124,18 @@ json wait_for_chain(const status_options& options) {
   }
 }
 
+/// Returns the size of the only chain, or of the root. Agents up to 0.3 report only `expect`.
+std::size_t own_chain_size(const json& status) {
+  return status.value(status.contains("chains") ? "root_size" : "size", status.value("expect", std::size_t{0}));
+}
+
 std::string replicas_text(const json& status) {
   const json replicas = status.value("chain", json::object()).value("replicas", json::array());
-  const auto expect = status.value("expect", std::size_t{0});
+  const std::size_t size = own_chain_size(status);
   std::string text;
   for (const json& replica : replicas) text += (text.empty() ? "" : " → ") + field_text(replica, "id").substr(0, 8);
-  if (replicas.size() < expect)
-    text += " (" + std::to_string(expect - replicas.size()) + " of " + std::to_string(expect) + " copies missing)";
+  if (replicas.size() < size)
+    text += " (" + std::to_string(size - replicas.size()) + " of " + std::to_string(size) + " copies missing)";
   return text;
 }
 
@@ -182,6 +187,8 @@ void list_problems(output::listing& listing, const json& status) {
   for (const json& part : {status, status.value("chains", json::object())}) {
     for (const json& warning : part.value("warnings", json::array())) add("warning", warning.get<std::string>());
   }
+  if (const std::string pending = field_text(status, "pending_changes"); !pending.empty() && is_formed(status))
+    add("pending", pending);
   if (const std::string leaving = field_text(status, "leave_remark"); !leaving.empty()) listing.add("leaving", leaving);
 }
 
@@ -194,8 +201,8 @@ std::string chain_state_line(const json& status) {
 void list_only_chain(output::listing& listing, const json& status) {
   const json chain = status.value("chain", json::object());
   const json replica = status.value("replica", json::object());
-  listing.add("members",
-              field_text(status, "members") + " present, " + field_text(status, "expect") + " expected in the chain");
+  listing.add("members", field_text(status, "members") + " present, " + std::to_string(own_chain_size(status)) +
+                             " expected in the chain");
   listing.add("chain", chain_state_line(status));
   list_problems(listing, status);
   if (is_formed(status)) {

@@ -86,6 +86,7 @@ struct agent_options {
   std::size_t chains = 1;
   std::size_t copies = 0;                            ///< 0: follows from `expect`
   std::optional<artillery::duration> replace_after;  ///< not set: the library's default
+  bool no_replace_voters = false;
   authority_options authority;
   engine_kind engine = engine_kind::memory;
   std::optional<std::size_t> engine_cache;  ///< of each replica; not set: see `plan_memory`

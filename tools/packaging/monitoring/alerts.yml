@@ -52,7 +52,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "One more failure can stop {{ $labels.cluster }}. Start the missing voter, or see `artillery chain replace`."
+          summary: "One more failure can stop {{ $labels.cluster }}. Start the missing voter, or a new agent to replace it."
 
       - alert: ArtilleryChainsLackCopies
         # An agent that is cut off misses all others, so only those that serve count.
@@ -94,6 +94,17 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "No move in {{ $labels.cluster }} has ended for an hour. `artillery status` names the agents: check their logs and disks."
+
+      - alert: ArtilleryChangeStuck
+        # Each step of a resize or a replacement makes a view. The alert above covers the moves of many chains.
+        expr: >
+          max by (cluster) (artillery_chain_changes_pending and artillery_agent_ready == 1) > 0
+          unless max by (cluster) (increase(artillery_replication_views_total[5m])) > 0
+          unless max by (cluster) (artillery_chains_moving) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Replicas or votes of {{ $labels.cluster }} have been out of place for an hour. `artillery status` shows what is pending."
 
       - alert: ArtilleryDiskTrouble
         expr: max by (cluster, node) (artillery_chain_disk_troubled) == 1

@@ -84,7 +84,7 @@ const notice = (tone, title, text) => text && make(`li.${tone}`, make("strong", 
 function showHeader(state) {
   const isFormed = state.chain.state === "formed";
   const isWaiting = !isFormed && state.chain.state !== "conflict";
-  const fragile = !state.not_ready && state.expect > 1 && state.stop_remark;
+  const fragile = !state.not_ready && Math.max(state.size, state.root_size) > 1 && state.stop_remark;
   // `not_ready` has the text of the first finding that stops calls. Findings about several chains share one text.
   const cause = state.findings.find(one => one.stops_writes || one.stops_reads);
   const problems = state.findings.filter(one => one.severity !== "notice" && one.text !== cause?.text);
@@ -98,6 +98,7 @@ function showHeader(state) {
        state.log && ` · log ${state.log.state}, ${state.log.applied} of ${state.log.committed} entries applied`);
   fill(byId("version"), `artillery ${state.version}`);
   fill(byId("notices"), notice(tone, "Not ready", state.not_ready), notice("warn", "Do not stop any agent", fragile),
+       notice("warn", "Pending", !state.not_ready && state.pending_changes),
        warnings.map(one => notice(one.severity === "critical" ? "bad" : "warn", one.code, one.text)));
 }
 
@@ -154,9 +155,10 @@ function showChain(state) {
     card.classList.toggle("self", id === state.id);
     return card;
   });
-  while (cards.length < Math.max(state.expect, 1)) cards.push(make("li.vacant", epoch ? "replica missing" : "no chain yet"));
+  const size = state.chains ? state.root_size : state.size;
+  while (cards.length < Math.max(size, 1)) cards.push(make("li.vacant", epoch ? "replica missing" : "no chain yet"));
   fill(byId("chain"), cards);
-  const copies = state.expect ? `${replicas.length} of ${counted(state.expect, "replica")}` : counted(replicas.length, "replica");
+  const copies = size ? `${replicas.length} of ${counted(size, "replica")}` : counted(replicas.length, "replica");
   const place = {memory: "in memory", syncing: "moving to disk", disk: "on disk"}[storage];
   fill(byId("chain-summary"), epoch ? `${copies} · ${place} · epoch ${epoch}` : state.chain.state);
 }

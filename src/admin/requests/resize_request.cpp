@@ -1,0 +1,70 @@
+#include <chrono>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "admin/control/reply.hpp"
+#include "admin/requests/long_request.hpp"
+#include "admin/requests/member_lookup.hpp"
+#include "admin/requests/request_fields.hpp"
+#include "admin/text/printable.hpp"
+
+namespace artillery::admin {
+
+namespace {
+
+/// `resize` and `wait_settled`. Both report the pending changes while they wait.
+class resize_request final : public long_request {
+public:
+  using long_request::long_request;
+
+  void start(const control::message& request) override {
+    text_field(request.head, "op") == "resize" ? resize(request.head) : wait(timeout_field(request.head));
+    beat_every(std::chrono::seconds{1});
+    client().listen_for_end();
+  }
+
+private:
+  [[nodiscard]] nlohmann::json beat() const override {
+    const node_status now = node().status();
+    const std::string& pending = now.pending_changes.empty() ? now.chain_remark : now.pending_changes;
+    return {{"ok", true}, {"more", true}, {"pending_changes", printable(pending)}};
+  }
+
+  void resize(const nlohmann::json& head) {
+    const auto size = number_field(head, "size", 1, node_config::expect_max);
+    if (!size) throw bad_field{"'size' must be the number of replicas"};
+    resize_options how{.timeout = timeout_field(head), .wait = flag_field(head, "wait")};
+    how.root = number_field(head, "root", 1, node_config::expect_max).value_or(0);
+    const auto members = node().members();
+    for (const std::string& name : texts_field(head, "keep")) how.keep.push_back(present_node_called(name, members));
+    node().async_resize(*size, how, cancellable_step([this](std::error_code error, const resize_result& result) {
+      if (error == errc::timed_out)
+        return fail(error, "the resize continues, and `artillery chain wait` waits for it: " + result.reason);
+      if (error) return fail(error, result.reason);
+      finish({{"ok", true}, {"size", result.size}, {"former_size", result.former_size}});
+    }));
+  }
+
+  void wait(duration timeout) {
+    node().async_wait_settled(timeout, cancellable_step([this](std::error_code error, const std::string& pending) {
+                                if (error == errc::timed_out) return fail(error, "not settled in time: " + pending);
+                                if (error) return fail(error, {});
+                                finish({{"ok", true}, {"size", node().status().size}});
+                              }));
+  }
+
+  void fail(std::error_code error, const std::string& reason) {
+    nlohmann::json reply = control::error_reply(error);
+    if (!reason.empty()) reply["error"]["message"] = printable(reason);
+    finish(std::move(reply));
+  }
+};
+
+}  // namespace
+
+std::shared_ptr<long_request> make_resize_request(std::shared_ptr<session> client, served_node& node) {
+  return std::make_shared<resize_request>(std::move(client), node);
+}
+
+}  // namespace artillery::admin
