@@ -24,6 +24,7 @@ nav:
       - Limitations: reference/limitations.md
       - Benchmark results: source/bench/RESULTS.md
   - Guides:
+      - guides/one-to-many.md
       - guides/three-machines.md
       - guides/embed-a-node.md
       - guides/operate-an-embedded-node.md
