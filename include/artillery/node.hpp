@@ -449,7 +449,8 @@ public:
   /// Waits until the replicas and the voters match the chain's size, and no replica moves. The result reflects every
   /// resize and drain that completed before the call, at any node. `duration::max()` means no time limit.
   /// Signature: void(std::error_code, std::string). After errc::timed_out, the text says what is still pending.
-  /// Errors: errc::timed_out, errc::invalid_argument (`timeout` is not above 0), errc::not_running.
+  /// Errors: errc::timed_out, errc::invalid_argument (`timeout` is not above 0), errc::would_overflow (64 calls wait),
+  /// errc::not_running. At a node that is starting, this call and `async_resize` count their time from `node_started`.
   /// Cancellation: all types.
   template <class Token>
   auto async_wait_settled(duration timeout, Token&& token) {

@@ -38,6 +38,7 @@ node_core::node_core(node_settings settings, membership::tag_map tags, const joi
       contact_{draws},
       force_{facts.now},
       root_{facts.now},
+      size_{facts.stored_size},
       user_tags_{std::move(tags)},
       own_address_{facts.self.at} {}
 
@@ -75,6 +76,10 @@ void node_core::on_message(const membership::message& said, time_point now, node
     out.actions.emplace_back(action::pass_vote{said.origin, said.payload});
     if (routes_.on_relayed_vote(said.origin, now)) needs_update_ = true;
   }
+  if (said.topic == shrink_procedure::topic) {
+    shrink_.on_message(said);
+    needs_update_ = true;
+  }
   if (said.topic != leave_procedure::topic) return;
   const bool leaves = leave_.on_message(said);
   pass_hint({said.origin, leaves ? replication::peer_hint::left : replication::peer_hint::present}, out);
@@ -108,10 +113,20 @@ void node_core::on_reply(node_reply reply) {
     case ticket::owner::replace: return replace_.on_reply(reply);
     case ticket::owner::stop_check: return stop_check_.on_reply(std::move(reply));
     case ticket::owner::survey: return survey_.on_reply(std::move(reply));
+    case ticket::owner::resize:
+    case ticket::owner::shrink:
+    case ticket::owner::size_write: return on_size_reply(reply);
     case ticket::owner::findings: return remote_.on_reply(std::move(reply));
     case ticket::owner::root: return root_.on_reply(reply);
     case ticket::owner::census: leave_.on_census(reply); return replace_.on_census(reply);
   }
+}
+
+void node_core::on_size_reply(const node_reply& reply) {
+  for (const auto& [from, text] : reply.answers) {
+    if (const auto answer = decode_size_answer(text)) size_.learn(answer->known);
+  }
+  reply.of.to == ticket::owner::shrink ? shrink_.on_reply(reply) : resize_.on_reply(reply);
 }
 
 void node_core::set_chains_tag(std::string rest) {
@@ -146,6 +161,16 @@ void node_core::replace(const replace_call& call, time_point now) {
   needs_update_ = true;
 }
 
+void node_core::resize(const resize_call& call) {
+  resize_.begin(call);
+  needs_update_ = true;
+}
+
+void node_core::wait_settled(call_id call, duration timeout) {
+  resize_.begin_wait(call, timeout);
+  needs_update_ = true;
+}
+
 void node_core::check_stop(call_id call, duration timeout) {
   stop_check_.begin(call, timeout);
   needs_update_ = true;
@@ -162,6 +187,8 @@ void node_core::survey(call_id call) {
 void node_core::update(node_facts facts, node_output& out) {
   node_step step{settings_, std::move(facts), out};
   needs_update_ = false;
+  step.is_leaving = leave_.is_requested();
+  size_.describe(step);
   own_address_ = step.facts.self.at;
   relies_on_other_disks_ =
       !settings_.stores_objects && step.facts.replica.view.storage != replication::storage_mode::memory;
@@ -169,11 +196,16 @@ void node_core::update(node_facts facts, node_output& out) {
   keys_.update(step);
   if (settings_.chains != 0 && settings_.has_register()) recover_root(step);
   if (settings_.has_own_chain && !root_.is_leaving()) update_chain(step);
+  size_.update(step, formation_.bootstrap().chain().value_or(0));
+  shrink_.update(step);
   publish_tags(step);
   replace_.update(step, contact_.is_serving());
   leave_.update(step);
+  resize_.update(step, contact_.is_serving());
   answer_queries(step);
   diagnose(step);
+  report_.size = step.known_size;
+  report_.pending = step.pending;
   if (!stop_check_.is_idle()) check_stops(step);
   if (!report_.remark.empty() || keys_.keeps_out()) step.wake_at(step.now + problem_interval);
   deadline_ = step.deadline();
@@ -203,7 +235,10 @@ void node_core::recover_root(node_step& step) {
 void node_core::update_chain(node_step& step) {
   const auto forced = force_.update(step, formation_.bootstrap().belongs(), leave_.is_going());
   if (forced == force_procedure::progress::has_register) return contact_.disconnect(step);
-  if (forced == force_procedure::progress::has_chain) formation_.replace_chain(step);
+  if (forced == force_procedure::progress::has_chain) {
+    formation_.replace_chain(step);
+    size_.pass_on_to(step.facts.votes.genesis);
+  }
   if (contact_.has_passed_on_voters()) formation_.knows_voters();
   formation_.update(step);
   if (contact_.update(step, formation_)) formation_.reached(step);
@@ -236,6 +271,7 @@ void node_core::answer_queries(node_step& step) {
         answer = chain_answers::answer_without_log(*here.machine);
       if (asked.payload.text() == machine_census::question)
         answer = bytes{std::string{machine_census::answer_of(here, leave_.is_requested())}};
+      if (asked.payload.text() == size_census::question) answer = encode_size_answer(size_answer_of(step));
       if (asked.payload.text() == replica_answer::question) answer = bytes{to_string(replica_answer_of(here))};
       if (asked.payload.text() == findings_question)
         answer = encode_findings(status_of(settings_, report_, step.facts).health.findings, settings_.id,

@@ -22,6 +22,8 @@
 #include "node/procedures/resize_procedure.hpp"
 #include "node/procedures/root_recovery.hpp"
 #include "node/procedures/route_keeper.hpp"
+#include "node/procedures/shrink_procedure.hpp"
+#include "node/procedures/size_keeper.hpp"
 #include "node/procedures/stop_check.hpp"
 
 namespace artillery::detail {
@@ -64,6 +66,8 @@ public:
   void resize(const resize_call& call);
   /// The result has the pending changes in `resized.reason`.
   void wait_settled(call_id call, duration timeout);
+  /// Ends one of these two calls without a result.
+  void cancel_resize(call_id call) { resize_.cancel(call); }
   void check_stop(call_id call, duration timeout);
   void survey(call_id call);
 
@@ -78,6 +82,7 @@ public:
 
 private:
   void on_message(const membership::message& said, time_point now, node_output& out);
+  void on_size_reply(const node_reply& reply);
   void pass_hint(action::hint what, node_output& out) const;
   void update_chain(node_step& step);
   void recover_root(node_step& step);
@@ -97,6 +102,8 @@ private:
   root_recovery root_;
   replace_procedure replace_;
   resize_procedure resize_;
+  size_keeper size_;
+  shrink_procedure shrink_;
   stop_check stop_check_;
   replica_survey survey_;
   finding_survey remote_;

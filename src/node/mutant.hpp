@@ -19,6 +19,13 @@ enum class node_mutation : std::uint8_t {
   ignores_other_folder,     ///< a node starts with an `expect` that hides the data in its directory
   client_leaves_lone_node,  ///< a client changes from a lone node to a shared chain that runs beside it
   refuses_older_copy,       ///< no chain can be forced with a copy that a later view has dropped
+  withdraws_before_votes,   ///< a shrinking chain drops replicas that still vote
+  shrink_drops_last_copy,   ///< it keeps only replicas without a disk or without a complete log
+  shrink_ignores_keep,      ///< it drops nodes that the resize must keep
+  shrinks_unconfirmed,      ///< the head shrinks the chain although a replica reports another view or size
+  forgets_size,             ///< a chain that begins again loses its size
+  settles_unasked,          ///< a wait for the chain to settle relies on what its own node knows
+  resizes_beyond_nodes,     ///< a size above the available nodes is accepted
   health_ignores_log,       ///< no finding shows that the state machine of a node has failed or is catching up
   health_ignores_outage,    ///< no finding is critical while a node has no chain
   health_counts_spares,     ///< a finding about missing copies stays as long as the cluster has a spare node

@@ -10,6 +10,7 @@
 
 #include "artillery/node/types.hpp"
 #include "artillery/replication/voters.hpp"
+#include "node/size_record.hpp"
 
 // What the core of a node asks its driver to do, and the results that the driver passes back.
 
@@ -29,6 +30,9 @@ struct ticket {
     replace,
     stop_check,
     survey,
+    resize,
+    shrink,
+    size_write,
     census,
     findings,
     root
@@ -183,6 +187,22 @@ struct refuse_calls {
   bool refuses;
 };
 
+// --- the size of the chain ---
+/// Stores the size in the chain. The reply is `errc::busy` if it does not follow the stored one.
+struct write_size {
+  replication::chain_size next;
+  duration timeout;
+  std::optional<ticket> reply{};
+};
+/// Writes the size to the node's directory.
+struct store_size {
+  size_record known;
+};
+/// See `replica::set_replicas_wanted`.
+struct want_replicas {
+  std::size_t count;
+};
+
 }  // namespace action
 
 using node_action =
@@ -193,7 +213,7 @@ using node_action =
                  action::read_register, action::change_voter, action::force_register, action::force_from_copy,
                  action::store_genesis, action::start_client, action::move_client, action::bind_client,
                  action::drop_client, action::probe_chain, action::serve_calls, action::refuse_calls,
-                 action::leave_register>;
+                 action::leave_register, action::write_size, action::store_size, action::want_replicas>;
 
 /// Completes a call of the user.
 struct call_result {

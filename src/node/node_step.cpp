@@ -33,7 +33,7 @@ bool node_step::has_restarted() const noexcept {
 bool node_step::is_shrinking() const noexcept {
   if (!is_resized()) return false;
   const replication::view& chain = newest_view();
-  return chain.voters.size() > size() || (!known_size.is_trimmed && chain.replicas.size() > size());
+  return chain.voters.size() > size() || (!known_size.is_trimmed && chain.replicas.size() >= size());
 }
 
 void node_step::act(node_action what) {

@@ -27,7 +27,7 @@ public:
   /// Returns the number of replicas that the chain should have. It may be outdated: only `staying` permits a shrink.
   [[nodiscard]] std::size_t size() const noexcept { return is_resized() ? known_size.replicas : settings.expect; }
   [[nodiscard]] bool is_resized() const noexcept { return known_size.serial != 0; }
-  /// Whether a resize still has to drop replicas or voters. No other procedure should move a replica meanwhile.
+  /// Whether a resize may still drop replicas or voters. No other procedure should move a replica meanwhile.
   [[nodiscard]] bool is_shrinking() const noexcept;
   /// Returns the `size()` replicas that remain after a shrink, and must become the voters. Empty except at the head,
   /// just after all replicas have confirmed the size and the epoch.
@@ -46,6 +46,8 @@ public:
   const time_point now;
   const chain_lives lives;
   node_output& out;
+  bool is_leaving = false;
+  std::uint64_t genesis = 0;               ///< of the chain that the node uses, or used last; set by `size_keeper`
   replication::chain_size known_size;      ///< set by `size_keeper`
   std::vector<node_id> confirmed_staying;  ///< set by `shrink_procedure`
   std::vector<std::string> pending;        ///< what procedures add to `node_status::pending_changes`

@@ -14,4 +14,8 @@ struct size_record {
   friend bool operator==(const size_record&, const size_record&) = default;
 };
 
+/// Converts a record to and from the content of the file `register/size`. A damaged file yields an empty record.
+[[nodiscard]] bytes encode_size_record(const size_record& record);
+[[nodiscard]] size_record decode_size_record(bytes_view in);
+
 }  // namespace artillery::detail

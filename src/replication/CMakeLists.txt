@@ -8,7 +8,7 @@ artillery_library(replication
     chain/log_attachment.cpp chain/node_calls.cpp chain/series_write.cpp chain/tail_answers.cpp
     client/client_core.cpp client/peer_table.cpp client/read_router.cpp client/request_queue.cpp client/write_router.cpp
     client/write_session.cpp
-    interface/epochs.cpp interface/slowness.cpp log_format/batch.cpp
+    interface/epochs.cpp interface/sizes.cpp interface/slowness.cpp log_format/batch.cpp
     machines/applier.cpp machines/barriers.cpp machines/compaction.cpp machines/donor.cpp machines/entry_reads.cpp
     machines/follower.cpp machines/gap_repair.cpp machines/local_log.cpp machines/log_config.cpp machines/log_core.cpp machines/peer_message.cpp
     machines/machine_fitness.cpp machines/peer_reports.cpp machines/snapshot_download.cpp machines/submissions.cpp

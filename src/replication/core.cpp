@@ -487,8 +487,8 @@ void core::reply(std::uint64_t caller, bytes answer, const step_context& given) 
   callers_.reply(caller, std::move(answer), make_step(given));
 }
 
-std::size_t core::log_objects() const noexcept {
-  return ledger_.log_window() ? objects_of_window(*ledger_.log_window()) : 0;
+std::size_t core::internal_objects() const noexcept {
+  return (ledger_.log_window() ? objects_of_window(*ledger_.log_window()) : 0) + (settings_.size().serial == 0 ? 0 : 1);
 }
 
 // --- batches and time ---
@@ -496,6 +496,7 @@ std::size_t core::log_objects() const noexcept {
 void core::flush(const step_context& given, bool keeps_writes) {
   const replica_step step = make_step(given);
   const read_step reading = for_reads(step);
+  poll_size(step);
   poll_space(step);
   if (place_.is_managed()) {
     poll_promotion(step);
@@ -566,6 +567,14 @@ void core::expire(const step_context& given) {
 bool core::may_join() const noexcept {
   return memory_.may_join() && !detector_.paths().bars(self().node) && space_.may_join(persistence_, place_, config_) &&
          failure_detector::may_join(ledger_, persistence_, attached_, place_, config_);
+}
+
+void core::poll_size(const replica_step& step) {
+  const chain_size& size = ledger_.update_size();
+  if (settings_.note_size(size) && place_.is_replica())
+    step.out.deliver({.what = event::kind::resized, .epoch = place_.epoch(), .other = {}, .own = size.replicas});
+  config_.replicas_wanted = settings_.replicas_wanted(place_);
+  reconfiguration_.want(config_.replicas_wanted);
 }
 
 void core::poll_space(const replica_step& step) {
@@ -820,10 +829,11 @@ void core::poll_repair(const replica_step& step) {
   if (authority_.is_proposing() || opening().is_frozen() || evict(examined)) return;
   const bool ends_first_epoch = reconfiguration::may_end_first_epoch(links_, step);
   // Not in the first epoch, which ends when every replica has adopted it.
-  const bool has_new_storage =
-      !place_.is_new_chain() && place_.tail_opened() && settings_.next_storage(place_) != place_.view().storage;
+  const bool is_outdated = !place_.is_new_chain() && place_.tail_opened() &&
+                           (settings_.next_storage(place_) != place_.view().storage ||
+                            reconfiguration::has_dropped_readers(settings_, place_));
   const bool is_asked = !joins_.candidates().empty() || detector_.health().has_suspects() ||
-                        reconfiguration_.has_requests() || ends_first_epoch || has_new_storage || place_.has_moved();
+                        reconfiguration_.has_requests() || ends_first_epoch || is_outdated || place_.has_moved();
   if (!looks && !is_asked) return;
   joins_.expire(step.now, config_);
   if (step.now < authority_.propose_at()) return;
@@ -837,7 +847,7 @@ void core::poll_repair(const replica_step& step) {
   if (!next) {
     detector_.health().stop_suspecting(links_, step);
     // Every replica has adopted the first epoch. There may be data from the next one on.
-    if (!ends_first_epoch && !has_new_storage) return;
+    if (!ends_first_epoch && !is_outdated) return;
     if (auto other = in_use(place_.view(), settings_.next_storage(place_))) propose(std::move(*other), step);
   } else if (detector_.health().may_drop(*next, links_, joins_, step)) {
     propose(std::move(*next), step);
@@ -1358,6 +1368,7 @@ void core::restore_records(std::vector<record> next, const step_context& given) 
 
 void core::end_restore(const step_context& given) {
   ledger_.end_restore();
+  poll_size(make_step(given));
   persistence_.end_restore(ledger_, make_step(given));
 }
 

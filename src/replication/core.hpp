@@ -170,8 +170,8 @@ public:
   void call(request_id request, const endpoint& to, bytes payload, const step_context& given);
   /// Answers `core_effects::called`. No effect if that call has ended.
   void reply(std::uint64_t caller, bytes answer, const step_context& given);
-  /// Number of objects in the store that belong to the replicated log.
-  [[nodiscard]] std::size_t log_objects() const noexcept;
+  /// Number of objects in the store that hold the replicated log and the chain's size.
+  [[nodiscard]] std::size_t internal_objects() const noexcept;
 
   /// More time may have passed than the clock shows. Drops the lease and requests another one.
   void doubt_lease(const step_context& given);
@@ -180,7 +180,8 @@ public:
   void hint(const node_id& about, peer_hint what, const step_context& given);
   void set_tags(std::map<std::string, std::string> tags, const step_context& given);
   /// See `replica::set_replicas_wanted`. A flush must follow.
-  void set_replicas_wanted(std::size_t count) noexcept;
+  void set_replicas_wanted(std::size_t count) noexcept { settings_.set_replicas_wanted(count); }
+  [[nodiscard]] std::size_t replicas_wanted() const noexcept { return config_.replicas_wanted; }
 
   /// The state for readers on other threads. Publish it after every flush.
   [[nodiscard]] serving_state serving() const noexcept {
@@ -246,6 +247,7 @@ private:
   void handle_listen(const connection& from, const bytes& frame, const replica_step& step);
   void poll_expiry(const replica_step& step);
   [[nodiscard]] bool may_join() const noexcept;
+  void poll_size(const replica_step& step);
   void poll_space(const replica_step& step);
   void handle_append(const connection& from, const frame_header& header, const bytes& frame, const replica_step& step);
   void append(record&& next, detail::short_list<asker> waiting, const replica_step& step);

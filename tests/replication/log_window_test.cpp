@@ -66,7 +66,7 @@ TEST_CASE("the window loses only whole batches that are stored, and keeps its we
   CHECK(chain.page().bounds.weight == 0);
   CHECK(chain.page().bounds.kept_from == 9);
   CHECK(chain.append({"z"}) == 9);
-  CHECK(chain.replica(2).objects().size() == chain.replica(2).core().log_objects());
+  CHECK(chain.replica(2).objects().size() == chain.replica(2).core().internal_objects());
 }
 
 TEST_CASE("an overfull window refuses entries, but erases what is stored", "[replication][window]") {

@@ -422,6 +422,7 @@ std::string replication_room::text_of(const event& what) const {
     case event::kind::replica_lagging:
     case event::kind::copy_abandoned:
     case event::kind::learner_unreachable: return explain(what);
+    case event::kind::resized: return "the chain has another size";
     case event::kind::disk_slow: return "its disk is slow";
     case event::kind::disk_full: return "its disk is full";
     case event::kind::disk_free: return "its disk has space again";

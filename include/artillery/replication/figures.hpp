@@ -1,10 +1,13 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "artillery/clock.hpp"
+#include "artillery/node_id.hpp"
 
 /// @file
 /// What replicas and clients report of their own work.
@@ -71,6 +74,22 @@ struct disk_figures {
   bool is_stalled = false;  ///< the sync in progress has taken a second or more
 };
 
+/// The size that a chain stores for itself: see `node::async_resize`.
+struct chain_size {
+  std::uint64_t serial = 0;  ///< counts the resizes of the chain; 0: it stores no size
+  std::size_t replicas = 0;  ///< overrides `replica_config::replicas_wanted`
+  /// True once the chain has dropped its surplus replicas. Replicas that are added later stay.
+  bool is_trimmed = false;
+  std::vector<node_id> keep = {};  ///< nodes that must be among the remaining replicas
+
+  /// Returns true if the chain stored this size later than `other`.
+  [[nodiscard]] bool follows(const chain_size& other) const noexcept {
+    return serial != other.serial ? serial > other.serial : is_trimmed && !other.is_trimmed;
+  }
+
+  friend bool operator==(const chain_size&, const chain_size&) = default;
+};
+
 /// Snapshot of a client's connection to its chain.
 struct client_status {
   /// Time since which the client has had no connection to the head or to a replica that passes writes on to the head.
@@ -85,6 +104,7 @@ struct client_status {
   std::optional<time_point> reads_failed_at = {};
   /// The same for writes. An answer that comes after the deadline does not clear it.
   std::optional<time_point> writes_failed_at = {};
+  chain_size size = {};  ///< the newest one that a connected replica has reported
 };
 
 /// Counters of a client. They only increase.

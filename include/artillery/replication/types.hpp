@@ -618,22 +618,6 @@ struct peer_delay {
   bool is_slow = false;  ///< it has been late for long enough to be named; a slow learner is not promoted
 };
 
-/// The size that a chain stores for itself: see `node::async_resize`.
-struct chain_size {
-  std::uint64_t serial = 0;  ///< counts the resizes of the chain; 0: it stores no size
-  std::size_t replicas = 0;  ///< overrides `replica_config::replicas_wanted`
-  /// True once the chain has dropped its surplus replicas. Replicas that are added later stay.
-  bool is_trimmed = false;
-  std::vector<node_id> keep = {};  ///< nodes that must be among the remaining replicas
-
-  /// Returns true if the chain stored this size later than `other`.
-  [[nodiscard]] bool follows(const chain_size& other) const noexcept {
-    return serial != other.serial ? serial > other.serial : is_trimmed && !other.is_trimmed;
-  }
-
-  friend bool operator==(const chain_size&, const chain_size&) = default;
-};
-
 /// Snapshot of a replica's state, for display and monitoring.
 struct replica_status {
   std::uint64_t chain = 0;                           ///< `replica_config::chain`

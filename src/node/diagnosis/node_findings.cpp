@@ -110,8 +110,8 @@ void examine_own_place(const examined_node& node, const finding_sink& found) {
   const replication::role role = node.status.replica.role;
   const auto present =
       std::ranges::count_if(replicas, [&](const auto& each) { return node.lives.is_present(each.id.node); });
-  const bool is_spare = !lists_node(replicas, node.settings.id) &&
-                        std::cmp_greater_equal(present, node.settings.expect) && role != replication::role::learner;
+  const bool is_spare = !lists_node(replicas, node.settings.id) && std::cmp_greater_equal(present, node.size) &&
+                        role != replication::role::learner;
   const bool is_replica =
       role != replication::role::none && std::ranges::count(replicas, here.self, &replication::member::id) != 0;
   if (node.settings.has_replica() && !is_spare && !is_replica)
@@ -138,11 +138,10 @@ void examine_spare_voters(const examined_node& node, const finding_sink& found) 
                                   "If it will not return, let " + lives.name_of(spare->node) +
                                       " vote in its place: `artillery chain replace " + gone + " " + by + '`');
   }
-  if (chain.voters.empty() || chain.voters.size() >= node.settings.expect) return;
+  if (chain.voters.empty() || chain.voters.size() >= node.size) return;
   found.about({}).add(
       finding_code::voter_missing,
-      "the chain has " + std::to_string(chain.voters.size()) + " of " + std::to_string(node.settings.expect) +
-          " voters",
+      "the chain has " + std::to_string(chain.voters.size()) + " of " + std::to_string(node.size) + " voters",
       "Let " + lives.name_of(spare->node) + " vote, too: `artillery chain replace " + by + " " + by + '`');
 }
 
@@ -154,7 +153,7 @@ std::string advise_on_lost_vote(const node_id& voter, const examined_node& node)
   for (const replication::member& each : chain.replicas) {
     if (!lists_node(chain.voters, each.id.node) && (!heir || node.lives.keeps_vote(each.id.node))) heir = each.id.node;
   }
-  const bool is_complete = chain.replicas.size() >= std::max(node.settings.expect, chain.voters.size());
+  const bool is_complete = chain.replicas.size() >= std::max(node.size, chain.voters.size());
   if (!heir || !is_complete || lists_node(chain.replicas, voter))
     return "Once it has a replica, let it vote again" + command + to_short_string(voter) + '`';
   return "Let " + node.lives.name_of(*heir) + " vote in its place" + command + to_short_string(*heir) + '`';
@@ -181,7 +180,7 @@ void examine_voters(const examined_node& node, const finding_sink& found) {
 void examine_copies(const examined_node& node, const finding_sink& found) {
   const node_settings& settings = node.settings;
   const std::size_t copies = node.chain.replicas.size();
-  std::size_t wanted = settings.has_register() ? settings.expect : node.chain.voters.size();
+  std::size_t wanted = node.size != 0 ? node.size : node.chain.voters.size();
   if (mutant(node_mutation::health_counts_spares)) wanted = node.lives.other_hosts().size() + 1;
   const auto code = judge_copies(copies, wanted, settings.replicas_min);
   const bool is_root = settings.chains != 0;
@@ -204,7 +203,7 @@ void examine_copies(const examined_node& node, const finding_sink& found) {
 
 void examine_stop(const examined_node& node, const finding_sink& found) {
   const replication::view& chain = node.chain;
-  std::string why = why_not_to_stop(chain, node.settings.expect, node.lives);
+  std::string why = why_not_to_stop(chain, node.size, node.lives);
   if (why.empty() && chain.replicas.size() <= node.settings.replicas_min)
     why = "writes would stop: `replicas_min` is " + std::to_string(node.settings.replicas_min) +
           ", and the chain has " + std::to_string(chain.replicas.size()) + " replicas";
@@ -217,7 +216,7 @@ void examine_stop(const examined_node& node, const finding_sink& found) {
   // Waiting does not help a node that cannot join.
   const auto older = std::ranges::find(found.all, finding_code::older_release, &finding::code);
   if (older != found.all.end() && chain.storage != replication::storage_mode::memory &&
-      chain.replicas.size() + chain.learners.size() < node.settings.expect)
+      chain.replicas.size() + chain.learners.size() < node.size)
     why = "a copy of the chain's data is missing: " + older->text();
   // A missing replica is the cause of an incomplete log.
   found.all.insert(std::ranges::find_if(found.all, &finding::forbids_stop),
@@ -247,7 +246,7 @@ std::vector<finding> examine_node(const examined_node& node) {
   const examined_replica own{.status = node.facts.replica,
                              .node = node.settings.id,
                              .now = node.facts.now,
-                             .copies = node.settings.expect,
+                             .copies = node.size,
                              .store_bytes_max = node.settings.store_bytes_max,
                              .log = node.facts.log ? &*node.facts.log : nullptr,
                              .had_damaged_log = node.facts.had_damaged_log};

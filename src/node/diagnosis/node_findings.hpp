@@ -15,6 +15,7 @@ struct examined_node {
   const node_status& status;       ///< with the replica and the figures
   const replication::view& chain;  ///< epoch 0: the node serves none
   const chain_lives& lives;
+  std::size_t size;  ///< see `node_step::size`
 
   /// Whether the node's own chain is in force.
   [[nodiscard]] bool has_chain() const noexcept { return report.chain == chain_state::formed && chain.epoch != 0; }

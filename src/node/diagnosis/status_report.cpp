@@ -7,9 +7,11 @@
 #include "node/chain_role.hpp"
 #include "node/diagnosis/log_copies.hpp"
 #include "node/diagnosis/node_findings.hpp"
+#include "node/diagnosis/pending_changes.hpp"
 #include "node/diagnosis/replica_findings.hpp"
 #include "node/diagnosis/status_texts.hpp"
 #include "node/node_step.hpp"
+#include "node/procedures/size_keeper.hpp"
 
 namespace artillery::detail {
 
@@ -93,6 +95,15 @@ void add_other_logs(const examined_node& node, node_status& status) {
         "the state machines of all replicas have failed or stalled, so no entry of the replicated log is applied"));
 }
 
+void add_size(const examined_node& node, const replication::chain_size& size, node_status& status) {
+  const data_chains_health& many = node.facts.chains;
+  status.size = many.copies != 0 ? many.copies : node.size;
+  status.root_size = node.settings.chains != 0 && node.settings.has_own_chain ? node.size : 0;
+  status.is_resized = many.copies != 0 ? many.is_resized : size.serial != 0;
+  const std::string own = describe_pending(node.settings, size, node.chain, node.lives, node.report.pending);
+  status.pending_changes = own + (own.empty() || many.pending_changes.empty() ? "" : "; ") + many.pending_changes;
+}
+
 void add_node_names(const std::vector<membership::member>& members, std::vector<finding>& all) {
   for (finding& each : all) {
     if (each.node.is_none()) continue;
@@ -147,7 +158,10 @@ node_status status_of(const node_settings& settings, const node_report& of_core,
       (chain.epoch != 0 && !has_majority(chain, lives)))
     lives = lives_of(settings, facts);
 
-  const examined_node node{settings, report, facts, status, chain, lives};
+  const replication::chain_size& size = newest_size(report.size, facts);
+  const examined_node node{
+      settings, report, facts, status, chain, lives, size.serial != 0 ? size.replicas : settings.expect};
+  add_size(node, size, status);
   status.health.findings = examine_node(node);
   add_data_chains(facts.chains, status);
   add_remote(node, status.health.findings);

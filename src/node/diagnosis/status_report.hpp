@@ -19,6 +19,8 @@ struct node_report {
   std::vector<replica_figures> replicas{};
   finding_code code = finding_code::no_chain;  ///< of `remark`
   std::vector<finding> remote{};               ///< of other nodes, from the last survey
+  replication::chain_size size{};
+  std::vector<std::string> pending{};  ///< see `node_step::pending`
 };
 
 /// Returns the view that `node::chain` returns.

@@ -8,6 +8,7 @@
 
 #include "node/module_configs.hpp"
 #include "replication/interface/io/embedding.hpp"
+#include "replication/interface/sizes.hpp"
 
 namespace artillery::detail {
 
@@ -266,6 +267,33 @@ void action_runner::perform(action::serve_calls& what) {
 
 void action_runner::perform(action::refuse_calls& what) {
   what.refuses ? modules_.calls->refuse(errc::not_serving) : modules_.calls->wait_again();
+}
+
+// --- the size of the chain ---
+
+void action_runner::perform(action::write_size& what) {
+  const auto written = [this, to = what.reply](std::error_code error, const replication::plan_result& answer) {
+    if (error == errc::busy) error = errc::timed_out;  // no conflict: the chain accepts no writes
+    if (to) on_reply_({*to, error || answer.result.applied ? error : errc::busy});
+  };
+  const auto client = modules_.client();
+  if (client == nullptr) return written(errc::not_serving, {});
+  replication::embedding::run_plan(*client, replication::plan_of_size(what.next),
+                                   replication::write_options{what.timeout}, {on_strand_(written), modules_.executor});
+}
+
+void action_runner::perform(action::store_size& what) {
+  const auto written = [this](std::error_code error) {
+    if (!error) return;
+    modules_.log(log_level::warning, "directory " + modules_.directory->path() +
+                                         ": the file 'register/size' cannot be written: " + explain_disk_error(error) +
+                                         ". It is tried again after the next start");
+  };
+  joined_file_.run(modules_.directory->size_writer(what.known), on_strand_.even_if_stopped(written));
+}
+
+void action_runner::perform(action::want_replicas& what) {
+  modules_.replica->set_replicas_wanted(what.count);
 }
 
 }  // namespace artillery::detail

@@ -63,6 +63,9 @@ private:
   void perform(action::probe_chain& what);
   void perform(action::serve_calls& what);
   void perform(action::refuse_calls& what);
+  void perform(action::write_size& what);
+  void perform(action::store_size& what);
+  void perform(action::want_replicas& what);
 
   // These return the handlers of operations, by their results.
   [[nodiscard]] auto reply_with_error(std::optional<ticket> to);

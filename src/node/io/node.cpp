@@ -353,6 +353,15 @@ void node::start_can_stop(detail::node_impl& impl, duration timeout, completion<
   impl.can_stop(timeout, std::move(done));
 }
 
+void node::start_resize(detail::node_impl& impl, std::size_t size, resize_options how,
+                        completion<detail::resize_signature> done) {
+  impl.resize(size, std::move(how), std::move(done));
+}
+
+void node::start_wait_settled(detail::node_impl& impl, duration timeout, completion<detail::settled_signature> done) {
+  impl.wait_settled(timeout, std::move(done));
+}
+
 void node::start_survey(detail::node_impl& impl, completion<detail::done_signature> done) {
   impl.survey(std::move(done));
 }

@@ -228,6 +228,18 @@ std::function<std::error_code()> node_directory::address_writer(const stored_add
   };
 }
 
+std::function<std::error_code()> node_directory::size_writer(const size_record& known) const {
+  return [lock = lock_, file = register_path() + "/size", content = encode_size_record(known)] {
+    return net::replace_file(file, content.text());
+  };
+}
+
+size_record node_directory::stored_size() const {
+  constexpr std::size_t size_max = 4096;
+  std::vector<std::byte> content;
+  return net::read_file(register_path() + "/size", size_max, content) ? size_record{} : decode_size_record(content);
+}
+
 stored_address node_directory::last_address() const {
   constexpr std::size_t file_size_max = 4096;
   std::vector<std::byte> content;

@@ -11,6 +11,7 @@
 #include "net/file/locked_directory.hpp"
 #include "node/directory_check.hpp"
 #include "node/joined_chain.hpp"
+#include "node/size_record.hpp"
 
 namespace artillery::detail {
 
@@ -52,6 +53,9 @@ public:
   /// Likewise for the file `address`.
   [[nodiscard]] std::function<std::error_code()> address_writer(const stored_address& last) const;
   [[nodiscard]] stored_address last_address() const;
+  /// Likewise for the file `register/size`.
+  [[nodiscard]] std::function<std::error_code()> size_writer(const size_record& known) const;
+  [[nodiscard]] size_record stored_size() const;
 
   /// Returns why the directory cannot be used, as text for users. Empty if it can.
   [[nodiscard]] const std::string& problem() const noexcept { return problem_; }

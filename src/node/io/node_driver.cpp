@@ -24,6 +24,8 @@ namespace {
 
 constexpr std::string_view binding_remark = "binding the sockets";
 constexpr std::string_view down_remark = "the node is not running";
+/// Limits the open resizes, and likewise the waits. Each one sends queries of its own.
+constexpr std::size_t resizes_max = 64;
 
 std::size_t payload_size_in(const node_event& what) {
   const auto* of_membership = std::get_if<membership::event>(&what);
@@ -105,7 +107,8 @@ void node_impl::come_up(std::optional<discovery::event> first_discovery) {
   const node_config& config = modules_.config;
   const joined_chain joined = modules_.directory ? modules_.directory->joined() : joined_chain{};
   if (joined.genesis == 0 && modules_.directory && modules_.directory->has_damaged_log()) modules_.note_damaged_log();
-  const node_facts facts = modules_.facts();
+  node_facts facts = modules_.facts();
+  if (modules_.directory) facts.stored_size = modules_.directory->stored_size();
   const endpoint membership_at = modules_.cluster->local_endpoint();
   if (joined.genesis == unreadable_genesis)
     modules_.log(log_level::warning, "directory " + modules_.directory->path() +
@@ -129,6 +132,8 @@ void node_impl::come_up(std::optional<discovery::event> first_discovery) {
   if (config.keys) watch_keys();
   if (modules_.chains != nullptr) start_chains();
   if (phase_ == phase::stopped) return;
+  resizes_.emplace(*core_, modules_.chains.get(), config.chains.has_root, on_strand_, [this] { update_soon(); });
+  for (const auto& [call, begin] : std::exchange(early_resizes_, {})) begin();
   pull_membership();
   update();
 }
@@ -170,6 +175,9 @@ void node_impl::stop(std::error_code why) {
   plain_calls_.close(end);
   force_calls_.close(errc::not_running);
   stop_checks_.close(errc::not_running);
+  if (resizes_) resizes_->end_all(errc::not_running);
+  resize_results_.close(errc::not_running);
+  settled_results_.close(errc::not_running);
   stopped_by_ = why;
   if (modules_.chains == nullptr) return life_.stop();
   modules_.chains->stop([this] { life_.stop(); });
@@ -311,6 +319,7 @@ void node_impl::carry_out(node_output output) {
       if (modules_.chains) modules_.chains->stay();
       observers_->notify(&node_observer::on_leaving, false);
     }
+    if (resizes_) resizes_->on_result(each);
     plain_calls_.complete(each.call, each.error);
     force_calls_.complete(each.call, each.error, std::move(each.forced));
     stop_checks_.complete(each.call, each.error, std::move(each.stop_remark));
@@ -424,6 +433,48 @@ void node_impl::survey(done when_over) {
   });
 }
 
+void node_impl::resize(std::size_t size, resize_options how, completion<resize_signature> when_over) {
+  const call_id call = next_call_++;
+  on_cancel(when_over.slot(), shared_from_this(), [call](node_impl& self) { self.cancel_resize(call); });
+  net::submit(shared_from_this(), [call, size, how = std::move(how),
+                                   when_over = std::move(when_over)](node_impl& self) mutable {
+    if (self.phase_ != phase::running) return when_over(errc::not_running, {0, 0, std::string{down_remark}});
+    if (self.resize_results_.size() >= resizes_max) return when_over(errc::busy, {0, 0, "too many resizes are open"});
+    self.resize_results_.add(call, std::move(when_over));
+    const auto complete = [&self, call](std::error_code error, resize_result result) {
+      self.resize_results_.complete(call, error, std::move(result));
+    };
+    self.begin_resize(call, [&self, call, size, how, complete] { self.resizes_->resize(call, size, how, complete); });
+  });
+}
+
+void node_impl::wait_settled(duration timeout, completion<settled_signature> when_over) {
+  if (timeout <= duration{0}) return when_over(errc::invalid_argument, {});
+  const call_id call = next_call_++;
+  on_cancel(when_over.slot(), shared_from_this(), [call](node_impl& self) { self.cancel_resize(call); });
+  net::submit(shared_from_this(), [call, timeout, when_over = std::move(when_over)](node_impl& self) mutable {
+    if (self.phase_ != phase::running) return when_over(errc::not_running, {});
+    if (self.settled_results_.size() >= resizes_max) return when_over(errc::would_overflow, {});
+    self.settled_results_.add(call, std::move(when_over));
+    const auto complete = [&self, call](std::error_code error, resize_result result) {
+      self.settled_results_.complete(call, error, std::move(result.reason));
+    };
+    self.begin_resize(call, [&self, call, timeout, complete] { self.resizes_->wait_settled(call, timeout, complete); });
+  });
+}
+
+void node_impl::begin_resize(call_id call, std::function<void()> begin) {
+  if (resizes_) return begin();
+  early_resizes_.emplace(call, std::move(begin));
+}
+
+void node_impl::cancel_resize(call_id call) {
+  if (resizes_) return resizes_->end(call, asio::error::operation_aborted);
+  early_resizes_.erase(call);
+  resize_results_.cancel(call);
+  settled_results_.cancel(call);
+}
+
 // --- status ---
 
 void node_impl::set_remark(std::string remark) {
@@ -469,6 +520,7 @@ node_status node_impl::status() const {
   status.name = config.name;
   status.cluster = config.cluster;
   status.expect = modules_.given.expect;
+  if (status.size == 0) status.size = status.expect;
   status.running = known.is_running;
   status.membership = known.membership;
   status.replication = known.replication;

@@ -3,6 +3,7 @@
 #include <asio/error.hpp>
 #include <asio/steady_timer.hpp>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -17,6 +18,7 @@
 #include "node/io/node_life.hpp"
 #include "node/io/node_modules.hpp"
 #include "node/io/node_observers.hpp"
+#include "node/io/resize_calls.hpp"
 #include "node/io/strand_handlers.hpp"
 
 namespace artillery::detail {
@@ -47,6 +49,8 @@ public:
   void force_chain(const force_options& how, completion<force_signature> when_over);
   void can_stop(duration timeout, completion<can_stop_signature> when_over);
   void survey(done when_over);
+  void resize(std::size_t size, resize_options how, completion<resize_signature> when_over);
+  void wait_settled(duration timeout, completion<settled_signature> when_over);
 
   /// See `artillery::disregard_other_keys`. It applies to the next call that takes it.
   void disregard_other_keys() noexcept { disregards_keys_ = true; }
@@ -78,6 +82,9 @@ private:
   void end_run();
   void leave_cluster(call_id call, std::string reason, const leave_options& how);
   void check_own_chain(call_id call, duration timeout);
+  /// Runs `begin` when the node is up, which may be at once.
+  void begin_resize(call_id call, std::function<void()> begin);
+  void cancel_resize(call_id call);
   void relay_votes();
   void watch_keys();
   void pull_alarms();
@@ -113,6 +120,10 @@ private:
   std::set<call_id> leaves_;  // that the core works on
   waiting_list<force_signature> force_calls_;
   waiting_list<can_stop_signature> stop_checks_;
+  waiting_list<resize_signature> resize_results_;
+  waiting_list<settled_signature> settled_results_;
+  std::optional<resize_calls> resizes_;                     // from when the modules are up
+  std::map<call_id, std::function<void()>> early_resizes_;  // until then
   std::atomic<bool> disregards_keys_{false};
   const std::shared_ptr<key_listener> key_listener_ = std::make_shared<key_listener>();
 

@@ -45,7 +45,7 @@ bool stop_check::advance(check& one, node_step& step, const std::string& stop_re
   } else if (one.reply && stop_remark.empty()) {
     for (const auto& [from, text] : one.reply->answers) one.answers->take(from, text);
     if (step.is_chain_replica() && step.facts.replica.is_storage_blocked()) one.answers->note_own_blocked();
-    result.stop_remark = one.answers->why_not_to_stop(step.settings.expect, step.lives);
+    result.stop_remark = one.answers->why_not_to_stop(step.size(), step.lives);
     // An older release answers that it has a copy, although it runs no log.
     std::vector<node_id> replicas = one.answers->nodes();
     std::erase_if(replicas, [&](const node_id& who) { return !lists_node(step.newest_view().replicas, who); });

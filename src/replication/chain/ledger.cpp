@@ -102,6 +102,7 @@ void ledger::restore(restored& found, const replica_step& step) {
   for (session_row& row : found.sessions) sessions_.restore(std::move(row));
   lifetimes_.load(step.objects, step.now);
   note_reserved(window_bounds_key, step.objects.fetch(window_bounds_key), step.now);
+  sizes_.note(step.objects.fetch(chain_size_key));
 }
 
 void ledger::restore_records(std::vector<record> next, const replica_step& step) {
@@ -120,6 +121,7 @@ void ledger::clear(const replica_step& step) {
   dirty_.clear();
   lifetimes_.clear();
   log_window_.reset();
+  sizes_ = {};
   step.objects.clear();
   commit_ = 0;
   read_back_ = 0;
@@ -177,6 +179,8 @@ void ledger::describe(replica_status& into) const {
   into.expiring_objects = lifetimes_.objects();
   into.client_sessions = lifetimes_.sessions();
   into.has_copy = is_whole_ && log_.last_seq() != 0 && !lacks_records();
+  into.size = sizes_.committed();
+  into.has_uncommitted_size = sizes_.has_uncommitted();
   into.has_store_defect = is_damaged_ || trouble_.is_stalled();
   if (is_damaged_) {
     into.store_remark =
@@ -219,6 +223,7 @@ bool ledger::is_overtaken(const object& copied, const replica_step& step) const 
 }
 
 void ledger::note_reserved(const bytes& key, const stored& written, time_point now) {
+  if (key.text() == chain_size_key) return sizes_.note(written);
   if (key.text() != window_bounds_key) return lifetimes_.note(key, written, now);
   log_window_ = written.value ? decode_window_bounds(*written.value) : std::nullopt;
 }

@@ -11,6 +11,7 @@
 #include "replication/chain/log.hpp"
 #include "replication/chain/placement.hpp"
 #include "replication/chain/sessions.hpp"
+#include "replication/chain/size_versions.hpp"
 #include "replication/chain/versions.hpp"
 #include "replication/model/appends.hpp"
 #include "replication/model/lifetimes.hpp"
@@ -33,6 +34,11 @@ public:
   [[nodiscard]] const replication::lifetimes& lifetimes() const noexcept { return lifetimes_; }
   /// The newest bounds of the replicated log's window, committed or not. Nothing if the store has none.
   [[nodiscard]] const std::optional<machines::window_bounds>& log_window() const noexcept { return log_window_; }
+  /// Returns the newest committed size of the chain.
+  [[nodiscard]] const chain_size& update_size() {
+    if (sizes_.has_uncommitted()) sizes_.commit_to(known_committed().seq);
+    return sizes_.committed();
+  }
   [[nodiscard]] append_buffers& appends() noexcept { return appends_; }
   [[nodiscard]] store_trouble& trouble() noexcept { return trouble_; }
   [[nodiscard]] const store_trouble& trouble() const noexcept { return trouble_; }
@@ -118,6 +124,7 @@ private:
   dirty_objects dirty_;
   replication::lifetimes lifetimes_;
   std::optional<machines::window_bounds> log_window_;
+  size_versions sizes_;
   append_buffers appends_;
   store_trouble trouble_;
   bool is_damaged_ = false;

@@ -28,6 +28,7 @@ std::size_t value_size_in_log_max(const replica_config& config) noexcept {
 
 settings_exchange::settings_exchange(const replica_config& config, storage where)
     : value_size_max_{config.value_size_max},
+      configured_replicas_{config.replicas_wanted},
       own_disk_{where == storage::memory ? disks_in_chain::none : disks_in_chain::some},
       disks_{where != storage::memory},
       spread_{{config.value_size_max, config.self}, own_disk_, effects_max} {}
@@ -39,6 +40,7 @@ void settings_exchange::begin_epoch() noexcept {
   behind_.space = {.room = behind_.space.room, .lacks_memory = behind_.space.lacks_memory};
   marks_above_ = {};
   marks_below_ = {};
+  if (size_.serial != 0) has_sent_other_ = true;  // a new replica has not sent it to its clients yet
 }
 
 defect_marks settings_exchange::marks(const placement& place) const noexcept {
@@ -77,6 +79,25 @@ storage_mode settings_exchange::next_storage(const placement& place) const noexc
   return are_synced ? storage_mode::disk : storage_mode::syncing;
 }
 
+bool settings_exchange::note_size(const chain_size& committed) {
+  if (committed == size_) return false;
+  size_ = committed;
+  is_resized_ = has_sent_other_ = true;
+  return true;
+}
+
+void settings_exchange::set_replicas_wanted(std::size_t count) noexcept {
+  if (std::exchange(configured_replicas_, count) != count) is_resized_ = true;
+}
+
+std::size_t settings_exchange::replicas_wanted(const placement& place) const noexcept {
+  return size_.serial != 0 && (place.is_replica() || place.is_passive()) ? size_.replicas : configured_replicas_;
+}
+
+bool settings_exchange::is_trimming(const placement& place) const noexcept {
+  return size_.serial != 0 && !size_.is_trimmed && place.view().replicas.size() >= size_.replicas;
+}
+
 void settings_exchange::send_to(std::uint64_t stream, std::uint8_t speaks, const learner_feeds& feeds,
                                 const replica_step& step) {
   if (speaks < stream_version_with_settings) return;
@@ -89,7 +110,7 @@ void settings_exchange::send_to(std::uint64_t stream, std::uint8_t speaks, const
   step.send(stream, peer_settings{.value_size_max = step.config.value_size_max,
                                   .takes = least.takes,
                                   .results_per_session_max = step.config.results_per_session_max,
-                                  .replicas_wanted = step.config.replicas_wanted,
+                                  .replicas_wanted = is_resized_ ? 0 : step.config.replicas_wanted,
                                   .replicas_min = step.config.replicas_min,
                                   .disks = least.disks,
                                   .effects_max = least.effects_max,
@@ -97,7 +118,8 @@ void settings_exchange::send_to(std::uint64_t stream, std::uint8_t speaks, const
                                   .space = speaks >= stream_version_with_space ? least.space : space_report{},
                                   .older = speaks >= stream_version_with_log ? least.older : node_id{},
                                   .with_disk = disks_.bits(step.place),
-                                  .marks = marks(step.place)});
+                                  .marks = marks(step.place),
+                                  .size = step.place.is_replica() ? size_ : chain_size{}});
 }
 
 void settings_exchange::spread(const link_table& links, const learner_feeds& feeds, const replica_step& step) {
@@ -203,7 +225,8 @@ disks_in_chain settings_exchange::disks_from_here(const placement& place) const 
 
 void settings_exchange::compare(const peer_settings& theirs, const replica_id& who, const replica_step& step) {
   note_difference({"value_size_max", step.config.value_size_max, theirs.value_size_max}, who, step);
-  note_difference({"replicas_wanted", step.config.replicas_wanted, theirs.replicas_wanted}, who, step);
+  if (!is_resized_)
+    note_difference({"replicas_wanted", step.config.replicas_wanted, theirs.replicas_wanted}, who, step);
   note_difference({"replicas_min", step.config.replicas_min, theirs.replicas_min}, who, step);
 }
 

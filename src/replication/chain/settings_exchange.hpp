@@ -37,6 +37,17 @@ public:
   [[nodiscard]] storage_mode next_storage(const placement& place) const noexcept;
   [[nodiscard]] const known_disks& disks() const noexcept { return disks_; }
 
+  // --- the number of replicas ---
+
+  /// Takes the committed size. Returns whether it has changed.
+  [[nodiscard]] bool note_size(const chain_size& committed);
+  [[nodiscard]] const chain_size& size() const noexcept { return size_; }
+  void set_replicas_wanted(std::size_t count) noexcept;
+  /// The stored size has priority, except at a dropped replica, whose data may be outdated.
+  [[nodiscard]] std::size_t replicas_wanted(const placement& place) const noexcept;
+  /// Whether the chain has its replicas, but has not finished its resize.
+  [[nodiscard]] bool is_trimming(const placement& place) const noexcept;
+
   // --- sending ---
 
   /// Sends the settings to a peer that speaks this version, if it can read them.
@@ -67,6 +78,9 @@ private:
   void compare(const peer_settings& theirs, const replica_id& who, const replica_step& step);
 
   std::size_t value_size_max_;
+  std::size_t configured_replicas_;
+  chain_size size_;
+  bool is_resized_ = false;  // replicas learn of that at different times, so they do not compare the number
   disks_in_chain own_disk_;
   known_disks disks_;
   space_report own_space_;

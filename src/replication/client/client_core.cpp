@@ -813,6 +813,9 @@ client_status client_core::status() const {
                     .other_cluster = other_cluster_,
                     .reads_failed_at = read_timeouts_.failed_at(),
                     .writes_failed_at = write_timeouts_.failed_at()};
+  for (const client_peer& each : peers_.replicas()) {
+    if (each.stream.settings.size.follows(now.size)) now.size = each.stream.settings.size;
+  }
   for (const client_request& op : requests_) {
     if (!op.is_read && (!now.unanswered_since || op.asked_at < *now.unanswered_since))
       now.unanswered_since = op.asked_at;

@@ -77,6 +77,10 @@ void replica::set_detours(std::vector<std::pair<endpoint, endpoint>> detours) {
   binding_->set_detours(std::move(detours));
 }
 
+void replica::set_replicas_wanted(std::size_t count) {
+  binding_->set_replicas_wanted(count);
+}
+
 void replica::set_tags(std::map<std::string, std::string> tags) {
   binding_->set_tags(std::move(tags));
 }

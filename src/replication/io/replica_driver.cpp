@@ -185,7 +185,7 @@ void replica_driver::flush() {
       trims_.observe(store_.usage(), c.log().last_seq(), at.now);
       if (engine_.queue() != nullptr) engine_.write(c.committed(), c.engine_may_have(), at.now);
       front_.publish(c.serving());
-      if (is_listening_) log_port_->observe(c.in_force(), {c.self(), reached_at()}, bound_);
+      if (is_listening_) log_port_->observe(c.in_force(), {c.self(), reached_at()}, bound_, c.replicas_wanted());
     });
     is_flush_due_ = false;  // this step needs no further flush, but a link that fails while sending does
   });
@@ -323,6 +323,7 @@ std::error_code replica_driver::listen() {
   }
   is_listening_ = true;
   if (tags_) step([this](core& c, const step_context& at) { c.set_tags(*tags_, at); });
+  if (replicas_wanted_) step([this](core& c, const step_context&) { c.set_replicas_wanted(*replicas_wanted_); });
   events_.push({event::kind::listening, 0, {}, 0});
   for (adoption& each : std::exchange(early_adoptions_, {})) adopt_here(std::move(each));
   if (!has_authority_ || (options_.awaits_address && advertised_ == endpoint{})) return {};
@@ -496,6 +497,13 @@ void replica_driver::change_address(const endpoint& to) {
 void replica_driver::hint(const node_id& about, peer_hint what) {
   submit(shared(), [about, what](replica_driver& self) {
     self.step([&](core& c, const step_context& at) { c.hint(about, what, at); });
+  });
+}
+
+void replica_driver::set_replicas_wanted(std::size_t count) {
+  submit(shared(), [count](replica_driver& self) {
+    self.replicas_wanted_ = count;
+    self.step([count](core& c, const step_context&) { c.set_replicas_wanted(count); });
   });
 }
 
@@ -923,7 +931,7 @@ void replica_driver::read_for_barriers(const step_context& at) {
 void replica_driver::pass_barriers(time_point now) {
   if (barriers_.size() == 0) return;
   for (const auto& [number, error] :
-       barriers_.take_refused(core_.in_force(), core_.self().node, config_.replicas_wanted))
+       barriers_.take_refused(core_.in_force(), core_.self().node, core_.replicas_wanted()))
     barrier_calls_.take(number)(error);
   engine_queue* const queue = core_.serving().epoch == 0 ? nullptr : engine_.queue();
   const version newest = core_.committed();
@@ -1091,7 +1099,7 @@ void replica_driver::visit_metrics(const metric_sink& visit) const {
   std::size_t objects = 0;
   {
     const std::lock_guard guard{mutex_};
-    objects = store_.size() - std::min(store_.size(), core_.log_objects());
+    objects = store_.size() - std::min(store_.size(), core_.internal_objects());
   }
   visit_counters(counters(), visit);
   visit_state(status(), objects, visit);

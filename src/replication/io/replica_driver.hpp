@@ -51,6 +51,7 @@ public:
   void read(bytes key, consistency level, const read_options& options, detail::completion<read_signature> done);
   void run_query(std::shared_ptr<const query> asked, consistency level, const read_options& options,
                  detail::completion<query_signature> done);
+  void set_replicas_wanted(std::size_t count);
   void set_tags(std::map<std::string, std::string> tags);
   void change(const view_change& what, duration timeout, detail::completion<change_signature> done);
   void engine_barrier(duration timeout, detail::completion<void(std::error_code)> done);
@@ -277,6 +278,7 @@ private:
   endpoint shared_port_;                    // none: it listens itself
   view view_;
   std::optional<std::map<std::string, std::string>> tags_;  // see `replica::set_tags`
+  std::optional<std::size_t> replicas_wanted_;              // see `replica::set_replicas_wanted`
   endpoint advertised_;                                     // see `replica::change_address`
   bool is_listening_ = false;                               // it has read its disk, if it has one
   bool is_following_ = false;                               // the core takes its view from the authority

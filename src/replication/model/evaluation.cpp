@@ -5,6 +5,7 @@
 #include <chrono>
 #include <string>
 
+#include "base/codec/crc32c.hpp"
 #include "replication/model/log_window.hpp"
 #include "replication/model/object_walk.hpp"
 #include "replication/mutant.hpp"
@@ -137,6 +138,17 @@ public:
   void operator()(const machines::log_append& plan) {
     outcome = append_to_window(plan, on(), into_);
     has_succeeded = !outcome.refusal;
+  }
+
+  /// Of two resizes that follow the same size, only the first is applied. A full store accepts it, too.
+  void operator()(const chain_size& plan) {
+    const bytes row = encode_row(plan);
+    const chain_size before =
+        decode_chain_size(on().objects.fetch(chain_size_key).value.value_or(bytes{})).value_or(chain_size{});
+    const bool is_new = plan.follows(before);
+    has_succeeded =
+        is_new || (plan.serial == before.serial && plan.replicas == before.replicas && plan.keep == before.keep);
+    if (is_new) into_.effects.push_back({object_effect::kind::put, chain_size_key, row, detail::crc32c(row)});
   }
 
 private:

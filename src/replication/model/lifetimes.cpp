@@ -46,6 +46,7 @@ void lifetimes::note(const bytes& key, const stored& written, time_point now) {
       });
     case reserved_kind::batch:
     case reserved_kind::epochs:
+    case reserved_kind::size:
     case reserved_kind::window:
     case reserved_kind::piece: return;
   }

@@ -68,8 +68,9 @@ struct upload_ending {
 };
 
 /// The order of the alternatives is part of the wire format.
-using write_plan = std::variant<transaction, command_call, range_erasure, session_opening, session_renewal,
-                                session_closing, upload_opening, upload_piece, upload_ending, machines::log_append>;
+using write_plan =
+    std::variant<transaction, command_call, range_erasure, session_opening, session_renewal, session_closing,
+                 upload_opening, upload_piece, upload_ending, machines::log_append, chain_size>;
 
 /// Why a request is refused. Nothing has changed.
 struct objection {

@@ -3,6 +3,7 @@
 
 #include "replication/model/model_fields.hpp"
 #include "replication/model/request.hpp"
+#include "replication/model/reserved.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -111,6 +112,9 @@ void put_plan(writer& out, const upload_ending& plan) {
   out.put_sized(plan.key.view()).put_varint(plan.size).put_varint(plan.piece_size);
   put_lifetime(out, plan.lifetime);
 }
+void put_plan(writer& out, const chain_size& plan) {
+  out.put_sized(encode_row(plan).view());
+}
 
 template <class Plan>
 bytes plan_with_kind(std::size_t kind, const Plan& plan) {
@@ -175,6 +179,9 @@ write_plan take_plan(reader& in, const bytes& whole) {
       return upload_ending{take_session_id(in), take_slice(in, whole, key_size_max), in.take_varint(), in.take_varint(),
                            take_lifetime(in)};
     case log_append_kind: return take_log_append(in, whole);
+    case 10:
+      if (auto size = decode_chain_size(in.take_sized(in.left()))) return *std::move(size);
+      [[fallthrough]];
     default: in.fail(); return transaction{};
   }
 }

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "artillery/replication/view.hpp"
 #include "base/codec/crc32c.hpp"
 #include "replication/model/model_fields.hpp"
 
@@ -135,6 +136,27 @@ std::optional<clock_reading> decode_clock_reading(bytes_view in) noexcept {
   row.keeper = body.take_varint();
   row.time = take_time(body);
   return body.failed() || row.time > lifetime::time_max ? std::nullopt : std::optional{row};
+}
+
+bytes encode_row(const chain_size& row) {
+  return row_of([&](writer& out) {
+    out.put_varint(row.serial).put_varint(row.replicas).put(static_cast<std::uint8_t>(row.is_trimmed));
+    out.put_varint(row.keep.size());
+    for (const node_id& each : row.keep) out.put(each);
+  });
+}
+
+std::optional<chain_size> decode_chain_size(bytes_view in) {
+  reader body{in};
+  chain_size row;
+  row.serial = body.take_varint();
+  const std::uint64_t replicas = body.take_varint();
+  if (row.serial == 0 || replicas == 0 || replicas > view_replicas_max) return std::nullopt;
+  row.replicas = static_cast<std::size_t>(replicas);
+  row.is_trimmed = body.take<bool>();
+  row.keep.resize(body.take_count(row.replicas, sizeof(node_id)));
+  for (node_id& each : row.keep) each = body.take_node_id();
+  return body.failed() ? std::nullopt : std::optional{std::move(row)};
 }
 
 bytes encode_row(const large_value& row) {

@@ -7,6 +7,7 @@
 #include "artillery/bytes.hpp"
 #include "artillery/clock.hpp"
 #include "artillery/node_id.hpp"
+#include "artillery/replication/figures.hpp"
 #include "artillery/replication/key_range.hpp"
 #include "artillery/replication/store.hpp"
 #include "artillery/replication/transaction.hpp"
@@ -23,6 +24,7 @@ enum class reserved_kind : char {
   clock = 'c',
   epochs = 'e',
   terms = 'k',
+  size = 'n',
   piece = 'p',
   session = 's',
   window = 'w'
@@ -38,6 +40,10 @@ enum class reserved_kind : char {
 [[nodiscard]] inline bool is_terms_key(std::string_view key) noexcept {
   return is_reserved(key, reserved_kind::terms);
 }
+/// The key of the chain's `chain_size`.
+inline constexpr std::string_view chain_size_key =
+    "\xff\xff"
+    "artillery/n";
 /// Returns the prefix, the kind, and `rest`.
 [[nodiscard]] bytes reserved_key(reserved_kind kind, std::string_view rest = {});
 [[nodiscard]] bytes session_key(session_id session);
@@ -98,9 +104,11 @@ struct large_value {
 [[nodiscard]] bytes encode_row(const session_terms& row);
 [[nodiscard]] bytes encode_row(const clock_reading& row);
 [[nodiscard]] bytes encode_row(const large_value& row);
+[[nodiscard]] bytes encode_row(const chain_size& row);
 /// Returns the terms of this version of an object, which consist only of a deadline. With 0, they have no value.
 [[nodiscard]] object terms_object(std::string_view key, const version& of, duration deadline);
-// Later releases may append fields to the first three.
+// Later releases may append fields to the first four.
+[[nodiscard]] std::optional<chain_size> decode_chain_size(bytes_view in);
 [[nodiscard]] std::optional<object_terms> decode_object_terms(bytes_view in) noexcept;
 [[nodiscard]] std::optional<session_terms> decode_session_terms(bytes_view in) noexcept;
 [[nodiscard]] std::optional<clock_reading> decode_clock_reading(bytes_view in) noexcept;

@@ -152,11 +152,15 @@ std::optional<view> reconfiguration::repair_step(std::vector<replica_id> failed,
                     .candidates = {},
                     .tail_opened = step.place.tail_opened(),
                     .needs_replacement = failure_detector::needs_replacement(settings.marks(step.place), step)};
+  const bool is_trimming = settings.is_trimming(step.place);
+  if (is_trimming) seen.required = settings.size().keep;
   for (const learner_feed& feed : feeds) {
+    const bool is_surplus =
+        is_trimming && !seen.needs_replacement && std::ranges::count(seen.required, feed.id.node) == 0;
     const bool is_in_the_way = (learner_feeds::seems_unreachable(feed, links, step) || feed.stays_slow) &&
                                is_wanted_by_others(feed, joins, step);
     const bool is_away = feed.stream == 0 && feed.since + step.config.failed_after <= step.now;
-    if (feed.lags || is_in_the_way || is_away || settings.cannot_store(feed.id.node, step.place))
+    if (feed.lags || is_in_the_way || is_away || is_surplus || settings.cannot_store(feed.id.node, step.place))
       seen.failed.push_back(feed.id);
   }
   for (const candidate& each : joins.candidates()) {
@@ -171,6 +175,12 @@ bool reconfiguration::may_end_first_epoch(const link_table& links, const replica
   return step.place.is_head() ||
          (step.place.is_tail() && links.predecessor() != 0 &&
           std::max(links.predecessor_since() + step.config.silence_max, patience_over) <= step.now);
+}
+
+bool reconfiguration::has_dropped_readers(const settings_exchange& settings, const placement& place) noexcept {
+  const view& now = place.view();
+  return settings.is_trimming(place) && place.is_head() && now.storage == storage_mode::memory &&
+         now.replicas.size() == settings.size().replicas && now.readers.size() > now.replicas.size();
 }
 
 std::optional<time_point> reconfiguration::next_deadline(const placement& place) const {

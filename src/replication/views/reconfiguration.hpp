@@ -48,6 +48,7 @@ public:
   // --- repair ---
 
   void begin_epoch(const view& before, const replica_step& step);
+  void want(std::size_t replicas) noexcept { repair_.want(replicas); }
   void hint(const node_id& about, peer_hint what, time_point now);
   /// Returns whether the regular look at the chain is due. If so, sets the time for the next one.
   [[nodiscard]] bool takes_look(const replica_step& step) noexcept;
@@ -58,6 +59,9 @@ public:
   /// The head ends the first epoch. A head of the first release does not: it writes in that epoch. Then the tail ends
   /// it, once it can tell that it holds what the others hold. It can tell because its predecessor keeps the link to it.
   [[nodiscard]] static bool may_end_first_epoch(const link_table& links, const replica_step& step) noexcept;
+  /// Whether a shrunk chain needs one more view, without its dropped replicas among the readers. A chain in memory
+  /// begins again by itself only when all readers answer.
+  [[nodiscard]] static bool has_dropped_readers(const settings_exchange& settings, const placement& place) noexcept;
   [[nodiscard]] std::vector<readmission> readmissions() const { return repair_.readmissions(); }
 
   [[nodiscard]] std::optional<time_point> next_deadline(const placement& place) const;

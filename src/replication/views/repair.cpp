@@ -12,8 +12,9 @@ std::optional<view> repair::next_step(const view& now, const chain_health& seen,
   if (!failed.empty()) {
     if (auto next = without(now, failed, seen.tail_opened)) return next;
   }
-  if (now.replicas.size() + now.learners.size() >= wanted_ + (seen.needs_replacement ? 1 : 0)) return std::nullopt;
+  const bool is_complete = now.replicas.size() + now.learners.size() >= wanted_ + (seen.needs_replacement ? 1 : 0);
   for (const member& each : seen.candidates) {
+    if (is_complete && std::ranges::count(seen.required, each.id.node) == 0) continue;
     const bool is_barred = std::find(now.kept_out.begin(), now.kept_out.end(), each.id.node) != now.kept_out.end();
     if (is_barred || is_leaving(each.id.node, at) || kept_out_until(each.id.node, at)) continue;
     if (at < reserved_until_ && !reserved_for_.empty() && !includes_node(reserved_for_, each.id.node)) continue;

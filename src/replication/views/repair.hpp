@@ -18,10 +18,11 @@ namespace artillery::replication {
 /// reconfiguration and nothing more.
 struct chain_health {
   replica_id self;
-  std::vector<replica_id> failed;  // replicas and learners that seem to have failed
-  std::vector<member> candidates;  // nodes that ask to join; only the tail knows them
-  bool tail_opened = false;        // in this epoch
-  bool needs_replacement = false;  // for a replica that stays until then
+  std::vector<replica_id> failed;   // replicas and learners that seem to have failed
+  std::vector<member> candidates;   // nodes that ask to join; only the tail knows them
+  bool tail_opened = false;         // in this epoch
+  bool needs_replacement = false;   // for a replica that stays until then
+  std::vector<node_id> required{};  // nodes that a resize must keep; they join even a complete chain
 };
 
 /// The policy by which a chain repairs itself. A failed replica or learner is dropped. A node that asks to join is
@@ -39,6 +40,11 @@ public:
   void forgive() noexcept {
     failures_.clear();
     reserved_for_.clear();
+  }
+  /// A chain that grows again does not keep out the nodes that it dropped when it shrank.
+  void want(std::size_t replicas) noexcept {
+    if (replicas > wanted_) failures_.clear();
+    wanted_ = replicas;
   }
   /// Admits only these nodes until then. After a restart of all they have the log, and a spare node would need a copy.
   void reserve_places(const std::vector<member>& former, time_point until) {

@@ -1,5 +1,6 @@
 #include "replication/wire/peer_settings.hpp"
 
+#include "replication/model/reserved.hpp"
 #include "replication/wire/frame_parts.hpp"
 
 namespace artillery::replication {
@@ -21,7 +22,8 @@ enum class field : std::uint64_t {
   damaged = 12,
   unfit = 13,
   lacks_memory = 16,
-  backlogged = 17
+  backlogged = 17,
+  size = 18
 };
 
 void put_number(writer& out, field tag, std::uint64_t value) {
@@ -114,7 +116,7 @@ void encode(frame& out, std::uint64_t epoch, const peer_settings& message) {
                                (message.older.is_none() ? 0U : 1U) + (message.with_disk == 0 ? 0U : 1U) +
                                (message.marks == defect_marks{} ? 0U : 3U);
   writer header = begin(out, frame_kind::settings, epoch);
-  header.put_varint(fields + (message.space.lacks_memory ? 1U : 0U));
+  header.put_varint(fields + (message.space.lacks_memory ? 1U : 0U) + (message.size.serial == 0 ? 0U : 1U));
   put_number(header, field::value_size_max, message.value_size_max);
   std::vector<std::byte> takes;
   writer{takes}.put_varint(message.takes.size).put(message.takes.set_by.node);
@@ -141,6 +143,8 @@ void encode(frame& out, std::uint64_t epoch, const peer_settings& message) {
     put_number(header, field::unfit, message.marks.unfit);
     put_number(header, field::backlogged, message.marks.backlogged);
   }
+  if (message.size.serial != 0)
+    header.put_varint(static_cast<std::uint64_t>(field::size)).put_sized(encode_row(message.size).view());
   if (message.tags.empty()) return;
   header.put_varint(static_cast<std::uint64_t>(field::tags)).put_varint(message.tags.size() * sizeof(std::uint64_t));
   for (const std::uint64_t each : message.tags) header.put(each);
@@ -174,6 +178,7 @@ std::optional<peer_settings> decode_settings(bytes_view in) {
       case field::damaged: result.marks.damaged = take_number(value, is_sound); break;
       case field::unfit: result.marks.unfit = take_number(value, is_sound); break;
       case field::backlogged: result.marks.backlogged = take_number(value, is_sound); break;
+      case field::size: result.size = decode_chain_size(value).value_or(chain_size{}); break;
       default: break;  // a field of a later release
     }
   }

@@ -61,6 +61,7 @@ struct peer_settings {
   node_id older{};              // one of them that runs an older release, if `effects_max` shows that
   std::uint64_t with_disk = 0;  // a bit for each replica of the view that is known to have a disk; the head is bit 0
   defect_marks marks{};
+  chain_size size{};  // committed at the sender, if that is a replica
 
   friend bool operator==(const peer_settings&, const peer_settings&) noexcept = default;
 };

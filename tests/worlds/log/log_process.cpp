@@ -83,13 +83,15 @@ void log_process::watch_view() {
 bool log_process::follow_view() {
   const replication::core& replica = node_.modules().replica()->core();
   const replication::view& view = replica.in_force();
-  if (view.epoch == chain_.epoch && replica.self() == chain_.self.id) return false;
+  if (view.epoch == chain_.epoch && replica.self() == chain_.self.id &&
+      replica.replicas_wanted() == chain_.replicas_wanted)
+    return false;
   chain_ = {.self = {replica.self(), on_.at(machine::port::replica)},
             .epoch = view.epoch,
             .replicas = view.replicas,
             .replicas_min = detail::replica_config_of(node_.modules().config(), 1).replicas_min,
             .waits_for_disks = view.storage != replication::storage_mode::memory,
-            .replicas_wanted = on_.config.expect};
+            .replicas_wanted = replica.replicas_wanted()};
   core_.set_chain(chain_);
   return true;
 }

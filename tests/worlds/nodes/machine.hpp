@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "artillery/node/types.hpp"
+#include "node/size_record.hpp"
 #include "replication/register/voter_state.hpp"
 #include "sim/protocols/replica_disk.hpp"
 #include "worlds/log/log_site.hpp"
@@ -31,6 +32,7 @@ struct simulated_directory {
   node_id id;                                    ///< none: the directory is empty
   std::optional<replication::voter_state> vote;  ///< the file `register/voter`
   std::uint64_t genesis = 0;                     ///< the file `register/joined`
+  detail::size_record size;                      ///< the file `register/size`
   std::shared_ptr<replica_disk> log;             ///< the folder `chain`; null: there is none
   bool has_damaged_log = false;                  ///< a folder `chain/damaged-…`
   log_directory entries;                         ///< of the replicated log and its state machine

@@ -5,6 +5,7 @@
 
 #include "base/assert.hpp"
 #include "node/module_configs.hpp"
+#include "replication/interface/sizes.hpp"
 
 namespace artillery::sim {
 
@@ -360,6 +361,28 @@ void node_process::perform(const action::probe_chain& what) {
         client.read(id, "?", replication::eventual, {}, {}, now + what.timeout, now, out);
       },
       [done = reply_to(what.reply)](const call_answer& answer) { done({{}, answer.error}); });
+}
+
+// --- actions: the size of the chain ---
+
+void node_process::perform(const action::write_size& what) {
+  modules_.with_client(
+      [&what](client_program& client, replication::request_id id, time_point now, network_effects& out) {
+        client.execute(id, replication::plan_of_size(what.next), now + what.timeout, now, out);
+      },
+      [done = reply_to(what.reply)](const call_answer& answer) {
+        const std::error_code error = answer.error == errc::busy ? errc::timed_out : answer.error;
+        done({{}, error || answer.write.applied ? error : errc::busy});
+      });
+}
+
+void node_process::perform(const action::store_size& what) {
+  machine_.directory.size = what.known;
+}
+
+void node_process::perform(const action::want_replicas& what) {
+  modules_.with_replica(
+      [what](replication::core& replica, const step_context&) { replica.set_replicas_wanted(what.count); });
 }
 
 }  // namespace artillery::sim

@@ -95,6 +95,9 @@ private:
   void perform(const detail::action::bind_client& what);
   void perform(const detail::action::drop_client& what);
   void perform(const detail::action::probe_chain& what);
+  void perform(const detail::action::write_size& what);
+  void perform(const detail::action::store_size& what);
+  void perform(const detail::action::want_replicas& what);
   void perform(const detail::action::serve_calls& /*what*/) { is_serving_ = true; }
   void perform(const detail::action::refuse_calls& what) { refuses_calls_ = what.refuses; }
   // The simulated nodes have no keys, and UDP passes wherever TCP does.

@@ -139,6 +139,7 @@ std::uint64_t simulated_modules::time_of_day() const noexcept {
 
 detail::node_facts simulated_modules::facts() const {
   detail::node_facts known;
+  known.stored_size = machine_.directory.size;
   known.now = now();
   known.time_of_day = time_of_day();
   known.had_damaged_log = machine_.directory.has_damaged_log;

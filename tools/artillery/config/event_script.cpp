@@ -18,7 +18,7 @@ constexpr std::string_view filter_names =
     "member,user,discovery,chain,agent,"
     "joined,suspected,recovered,failed,left,updated,conflict,message,query,gap,"
     "service_found,service_updated,service_lost,discovery_isolated,discovery_connected,"
-    "chain_formed,chain_changed,chain_conflict,chain_stopped,chain_resumed,"
+    "chain_formed,chain_changed,chain_conflict,chain_stopped,chain_resumed,chain_resized,"
     "replica_listening,replica_serving,replica_learning,replica_not_serving,replica_removed,replica_displaced,"
     "replica_fenced,replica_settings_differ,replica_value_refused,learner_unreachable,copy_abandoned,node_id_contested,"
     "replica_slow,replica_lagging,disk_slow,"

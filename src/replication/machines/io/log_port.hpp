@@ -40,8 +40,9 @@ public:
 
   // --- the replica, on its strand ---
   /// Call this at each flush, once the replica listens.
-  void observe(const view& in_force, const member& self, const endpoint& bound) {
-    if (in_force.epoch != epoch_ || self != self_) publish(in_force, self, bound);
+  void observe(const view& in_force, const member& self, const endpoint& bound, std::size_t replicas_wanted) {
+    const bool is_resized = std::exchange(replicas_wanted_, replicas_wanted) != replicas_wanted;
+    if (in_force.epoch != epoch_ || self != self_ || is_resized) publish(in_force, self, bound);
   }
   void committed(const window_bounds& bounds, const std::optional<batch>& appended);
   void called(std::uint64_t caller, const bytes& request);
@@ -92,6 +93,7 @@ private:
   // used only on the replica's strand
   std::optional<std::uint64_t> epoch_;
   member self_;
+  std::size_t replicas_wanted_ = 0;
   request_id last_call_ = 0;
   std::map<request_id, std::pair<std::shared_ptr<log_listener>, ticket>> calls_;
 };

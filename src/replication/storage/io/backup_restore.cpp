@@ -7,6 +7,7 @@
 
 #include "artillery/error.hpp"
 #include "artillery/replication/memory_store.hpp"
+#include "replication/model/reserved.hpp"
 #include "replication/storage/io/backup_reader.hpp"
 #include "replication/storage/io/record_spool.hpp"
 #include "replication/views/epoch_layout.hpp"
@@ -61,6 +62,15 @@ private:
                     .free_again = {}}};
 };
 
+/// A restored chain has other nodes, so it starts without a stored size. Its record has no other effect.
+void drop_chain_size(kept_item& from) {
+  const auto is_size = [](const auto& each) { return each.key.text() == chain_size_key; };
+  if (auto* const part = std::get_if<kept_part>(&from)) std::erase_if(part->objects, is_size);
+  auto* const kept = std::get_if<kept_record>(&from);
+  if (kept != nullptr && kept->record.effects.size() == 1 && is_size(kept->record.effects.front()))
+    kept->record.effects.clear();
+}
+
 /// Writes all objects first, and then the records as committed ones. So a replay need not hold the records in memory.
 disk_problem copy_backup(backup_reader& from, restored_log& log, const std::string& path, log_group_sink& groups,
                          const std::function<void(kept_item&)>& narrow) {
@@ -106,7 +116,11 @@ disk_problem restore_log(backup_reader& from, const std::string& path, const cha
   restored_log log;
   if (disk_problem problem = log.open(path, meant)) return problem;
   log.keep(kept_name{incarnation});
-  if (disk_problem problem = copy_backup(from, log, path, groups, narrow)) return problem;
+  const auto filter = [&narrow](kept_item& each) {
+    drop_chain_size(each);
+    if (narrow) narrow(each);
+  };
+  if (disk_problem problem = copy_backup(from, log, path, groups, filter)) return problem;
   const std::uint64_t generation = generation_of(from.epoch()) + 1;
   if (generation > epoch_generation_max)
     return {errc::invalid_argument, "this chain was restored or forced too often: its versions are used up"};

@@ -1,0 +1,137 @@
+#include "node/procedures/resize_procedure.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/deadline.hpp"
+#include "node/diagnosis/pending_changes.hpp"
+#include "node/mutant.hpp"
+
+namespace artillery::detail {
+
+namespace {
+
+constexpr duration size_request_interval = std::chrono::seconds{1};
+constexpr duration size_write_max = std::chrono::minutes{1};
+/// A resize is refused for a lack of nodes only after this many rounds, unless all members have answered.
+constexpr std::size_t resize_rounds_max = 3;
+
+/// Returns what the head or this node still waits for.
+std::string explain_unsettled(const size_answers& answers, const node_step& step) {
+  std::string text = describe_pending(step);
+  const replication::view& chain = step.newest_view();
+  const auto head = answers.find(chain.replicas.front().id.node);
+  if (head != answers.end() && !head->second.pending.empty()) text = head->second.pending;
+  if (text.empty()) return explain_unconfirmed(answers, step);
+  for (const auto& [who, answer] : answers) {
+    if (answer.is_older && step.is_resized() && lists_node(chain.replicas, who))
+      text += "; " + step.lives.name_of(who) + " runs an older release, which ignores the size: upgrade it";
+  }
+  return text;
+}
+
+}  // namespace
+
+void resize_procedure::cancel(call_id call) {
+  std::erase_if(calls_, [call](const open_call& each) { return each.asked.call == call; });
+}
+
+void resize_procedure::on_reply(const node_reply& reply) {
+  for (open_call& each : calls_) {
+    if (each.asked.call != reply.of.number) continue;
+    if (reply.of.to == ticket::owner::size_write) {
+      each.written = reply.error;
+    } else {
+      each.census.on_reply(reply);
+    }
+  }
+}
+
+void resize_procedure::update(node_step& step, bool is_serving) {
+  if (step.is_resized()) requested_ = 0;
+  if (requested_ != 0 && is_serving && step.has_reached(requests_at_)) {
+    requests_at_ = step.now + size_request_interval;
+    step.wake_at(requests_at_);
+    step.act(action::write_size{{.serial = 1, .replicas = requested_}, size_request_interval});
+  }
+  for (open_call& each : calls_) advance(each, step, is_serving && step.newest_view().epoch != 0);
+  std::erase_if(calls_, [](const open_call& each) { return each.reached == stage::done; });
+}
+
+void resize_procedure::advance(open_call& one, node_step& step, bool is_serving) {
+  if (!one.until) {
+    one.until = deadline_after(step.now, one.asked.how.timeout).value_or(time_point::max());
+    one.result = {step.size(), step.size(), "waiting for the nodes of the chain to answer"};
+    const resize_verdict verdict = check_resize_arguments(one.asked.size, one.asked.how, step.settings.chains != 0);
+    if (one.reached == stage::check && verdict.error) return end(one, verdict.error, verdict.reason, step);
+  }
+  if (!is_serving && one.reached == stage::wait && !step.settings.needs_chain) return end(one, {}, {}, step);
+  if (!is_serving) one.result.reason = "this node reaches no chain: see its status";
+  if (is_serving && one.reached == stage::check && step.now < *one.until) check(one, step);
+  if (one.reached == stage::write && one.written) end_write(one, *one.written, step);
+  if (is_serving && one.reached == stage::wait) wait(one, step);
+  if (one.reached == stage::done || one.until == time_point::max() || !step.has_reached(*one.until)) return;
+  if (one.reached == stage::write) return end_write(one, errc::timed_out, step);
+  end(one, one.reached == stage::check ? errc::not_serving : errc::timed_out, one.result.reason, step);
+}
+
+/// Spare nodes publish no tags, so it asks all members.
+void resize_procedure::check(open_call& one, node_step& step) {
+  const std::vector<node_id> others = step.lives.others();
+  const auto answers = one.census.poll(others, {ticket::owner::resize, one.asked.call}, step);
+  if (!answers) return;
+  if (std::string text = explain_unconfirmed(*answers, step); !text.empty()) {
+    one.result.reason = std::move(text);
+    return;
+  }
+  const resize_verdict verdict = judge_resize(one.asked, *answers, step);
+  if (verdict.error) {
+    one.result.reason = verdict.reason;
+    if (answers->size() > others.size() || ++one.rounds == resize_rounds_max)
+      end(one, verdict.error, verdict.reason, step);
+    return;
+  }
+  // A node that waits or is a client may have another `expect` than the chain.
+  const bool knows_size = step.is_resized() || step.is_chain_replica();
+  one.result.size = one.result.former_size = knows_size ? step.size() : step.newest_view().voters.size();
+  one.next = verdict.next;
+  one.reached = stage::write;
+  // An unchanged size is written, too: only the head knows that no other one follows it.
+  step.act(action::write_size{one.next, std::min(*one.until - step.now, size_write_max),
+                              ticket{ticket::owner::size_write, one.asked.call}});
+}
+
+void resize_procedure::end_write(open_call& one, std::error_code error, node_step& step) {
+  if (error == errc::busy)
+    return end(one, error, "another resize came first: check the size in the status, and retry if needed", step);
+  if (error)
+    return end(one, errc::outcome_unknown,
+               "the chain did not confirm the new size (" + error.message() + "): see its status, and retry", step);
+  one.result.size = one.next.replicas;
+  one.reached = stage::wait;
+  if (!one.asked.how.wait) end(one, {}, {}, step);
+}
+
+void resize_procedure::wait(open_call& one, node_step& step) {
+  if (one.next.serial != 0 && step.known_size.serial > one.next.serial)
+    return end(one, errc::busy, "a later resize to " + std::to_string(step.size()) + " has replaced this one", step);
+  if (mutant(node_mutation::settles_unasked) && describe_pending(step).empty()) return end(one, {}, {}, step);
+  std::vector<node_id> replicas;
+  for (const replication::member& each : step.newest_view().replicas) replicas.push_back(each.id.node);
+  const auto answers = one.census.poll(std::move(replicas), {ticket::owner::resize, one.asked.call}, step);
+  if (!answers || step.known_size.serial < one.next.serial) return;
+  one.result.reason = explain_unsettled(*answers, step);
+  if (!one.result.reason.empty()) return;
+  if (one.next.serial != 0 && step.size() != one.next.replicas)
+    return end(one, errc::outcome_unknown, "the chain began again before it had shrunk: retry", step);
+  end(one, {}, {}, step);
+}
+
+void resize_procedure::end(open_call& one, std::error_code error, std::string reason, node_step& step) {
+  one.reached = stage::done;
+  one.result.reason = std::move(reason);
+  step.out.results.push_back({.call = one.asked.call, .error = error, .resized = one.result});
+}
+
+}  // namespace artillery::detail

@@ -1,0 +1,61 @@
+#include "node/procedures/size_keeper.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "node/mutant.hpp"
+
+namespace artillery::detail {
+
+namespace {
+
+constexpr duration write_back_interval = std::chrono::seconds{1};
+
+}  // namespace
+
+const replication::chain_size& newest_size(const replication::chain_size& known, const node_facts& facts) noexcept {
+  const bool serves = facts.replica.role != replication::role::none && facts.replica.role != replication::role::learner;
+  const bool has_client = facts.client_view.epoch != 0;
+  const replication::chain_size& other =
+      has_client && facts.client.size.serial >= known.serial ? facts.client.size : known;
+  return serves && facts.replica.size.serial >= other.serial ? facts.replica.size : other;
+}
+
+void size_keeper::describe(node_step& step) const {
+  // After a crash, the replica's data may be ahead of the file.
+  const bool prefers_data = step.has_restarted() && step.facts.replica.size.follows(known_.size);
+  step.known_size = prefers_data ? step.facts.replica.size : newest_size(known_.size, step.facts);
+  step.genesis = known_.genesis;
+}
+
+void size_keeper::update(node_step& step, std::uint64_t genesis) {
+  if ((genesis != 0 && genesis != known_.genesis) || mutant(node_mutation::forgets_size)) known_ = {genesis, {}};
+  if (genesis != 0) known_.size = newest_size(known_.size, step.facts);
+  describe(step);
+  if (!step.settings.has_register()) return;
+  if (std::exchange(wanted_, step.size()).value_or(step.settings.expect) != step.size())
+    step.act(action::want_replicas{step.size()});
+  const bool needs_file = step.settings.has_directory && (known_.size.serial != 0 || stored_.size.serial != 0);
+  if (needs_file && std::exchange(stored_, known_) != known_) step.act(action::store_size{known_});
+  write_back(step);
+}
+
+void size_keeper::learn(const size_record& other) {
+  if (other.genesis == known_.genesis && other.size.serial > known_.size.serial) known_ = other;
+}
+
+/// The head ignores the write unless the chain lacks this serial.
+void size_keeper::write_back(node_step& step) {
+  const replication::replica_status& here = step.facts.replica;
+  if (!step.is_chain_replica() || here.has_uncommitted_size || known_.size.serial <= here.size.serial)
+    return writes_at_.reset();
+  if (writes_at_ && !step.has_reached(*writes_at_)) return;
+  writes_at_ = step.now + write_back_interval;
+  step.wake_at(*writes_at_);
+  // This node may have missed a later resize, so its size must not take a vote away.
+  const std::size_t replicas = std::max(known_.size.replicas, step.newest_view().voters.size());
+  step.act(action::write_size{{known_.size.serial, replicas}, write_back_interval});
+}
+
+}  // namespace artillery::detail
