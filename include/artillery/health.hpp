@@ -136,6 +136,8 @@ enum class finding_code : std::uint8_t {
   maps_incomplete,
   /// The failure of one zone would leave no majority of the voters.
   zone_holds_majority,
+  /// A node has made no progress towards a replica of a data chain.
+  move_stalled,
 };
 
 /// How urgent a finding is.

@@ -37,8 +37,9 @@ std::string problem_of(const config& chains, const node_config& node) {
   if (node.objects != nullptr)
     return "`objects` is one store, but each replica needs its own: set chains::config::open_store";
   if (node.expect == 0) return {};
-  if (node.expect == 1 && chains.table == nullptr)
-    return "many chains need a root of several nodes: set `expect` to 3, or to 5 in a large cluster";
+  if (node.expect == 1 && chains.table == nullptr && (chains.count > replicas_per_node_max || chains.copies > 1))
+    return "a single node holds one copy of at most 16 chains: lower the number of chains or copies, or set `expect` "
+           "to 3. `artillery chain resize` adds copies later";
   if (const std::size_t copies = settings_of(chains, node).copies; node.replicas_min > copies)
     return "replicas_min is " + std::to_string(node.replicas_min) + ", but copies is " + std::to_string(copies) +
            ", so no write could succeed; lower replicas_min";
@@ -63,7 +64,8 @@ settings settings_of(const config& chains, const node_config& node) {
           .stores_objects = node.store_objects,
           .replicas_min = node.expect == 0 ? 1 : node.replicas_min,
           .store_bytes_max = node.store_bytes_max,
-          .probes_table = !has_root && node.expect != 0};
+          .probes_table = !has_root && node.expect != 0,
+          .begins_alone = has_root && node.expect == 1};
 }
 
 replication::replica_config replica_config_of(const node_config& node, const action::start_replica& what) {

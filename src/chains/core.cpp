@@ -6,6 +6,7 @@
 
 #include "artillery/error.hpp"
 #include "chains/mutant.hpp"
+#include "chains/pending_changes.hpp"
 #include "node/diagnosis/status_texts.hpp"
 #include "node/peer_hints.hpp"
 #include "node/root_tags.hpp"
@@ -47,7 +48,7 @@ core::core(const settings& own, stored_layout stored, detail::random random)
       planner_{random.fork("planner")},
       replicas_{std::move(stored.chains), random.fork("replicas")},
       random_{random.fork("rebuild")},
-      stored_cluster_{stored.cluster} {}
+      stored_{stored.cluster, stored.size} {}
 
 // --- inputs ---
 
@@ -72,9 +73,10 @@ void core::ask(replica_question next, std::uint64_t stored_epoch) {
 }
 
 void core::on_cluster_stored(std::string problem, time_point now) {
-  if (problem.empty()) stored_cluster_ = storing_cluster_;
-  store_problem_ = std::move(problem);
-  stores_at_ = now + retry_interval;
+  stores_at_ = problem.empty() ? now : now + retry_interval;
+  if (problem.empty()) stored_ = storing_;
+  // The replicas do not depend on the stored number of copies.
+  if (problem.empty() || stored_.id != storing_.id) store_problem_ = std::move(problem);
 }
 
 void core::set_clients(client_states clients, time_point now) {
@@ -103,9 +105,11 @@ void core::update(const facts& now, output& out) {
   take_questions(at);
   if (!queries_.empty()) answer_surveys(at);
   update_rebuild(at);
-  const bool plans = halt_.empty() && planner::is_in_charge(hosts_, at);
+  const bool plans = halt_.empty() && planner::is_in_charge(table(), hosts_, at);
   if (halt_.empty() && has_news) publish_routes(at);
   if (halt_.empty() && settings_.hosts_replicas) host_replicas(at);
+  if (settings_.hosts_replicas) report_to_planner(at);
+  if (has_new_copy) note_drained();
   if (plans) planner_.update(copy_, hosts_, has_news, at);
   departure_.update(table(), hosts_, at);
   calls_.update(copy_, hosts_, table_problem(now.now), at);
@@ -161,7 +165,8 @@ inventory core::take_inventory(const inventory_question& asked, step& at) {
           !halt_.empty(),
           at.facts.root.is_divided,
           rebuild_ ? rebuild_->rank() : 0,
-          stored_copies(replicas_, at.facts)};
+          stored_copies(replicas_, at.facts),
+          std::max(stored_.size, table().cluster.size())};
 }
 
 void core::update_rebuild(step& at) {
@@ -270,14 +275,36 @@ void core::take_questions(step& at) {
 void core::host_replicas(step& at) {
   if (table().cluster.id == 0) return;
   if (!table().cluster.is_rebuilt()) restored_.update(table(), hosts_, at);
-  if (stored_cluster_ == table().cluster.id) {
-    rebuilt_.update(table(), hosts_, replicas_, at);
-    return replicas_.update(copy_, hosts_, departure_.is_leaving(), at);
-  }
+  store_layout(at);
+  if (stored_.id != table().cluster.id) return;
+  rebuilt_.update(table(), hosts_, replicas_, at);
+  replicas_.update(copy_, hosts_, departure_.is_leaving(), at);
+}
+
+void core::store_layout(step& at) {
+  const cluster_row& cluster = table().cluster;
+  if (stored_.id == cluster.id && stored_.size.resized_at >= cluster.resized_at) return;
   if (!at.is_due(stores_at_)) return;
   stores_at_ = time_point::max();
-  storing_cluster_ = table().cluster.id;
-  at.act(action::store_cluster{table().cluster.id});
+  storing_ = {cluster.id, cluster.size()};
+  at.act(storing_);
+}
+
+void core::report_to_planner(step& at) {
+  if (!is_formed() || is_cut_off(at.now())) {
+    moves_ = {};
+    return;
+  }
+  moves_.update(copy_, hosts_, at);
+  if (hosts_.is_present(settings_.id)) row_.update(table(), hosts_.all().at(settings_.id).zone, at);
+}
+
+void core::note_drained() {
+  std::vector<node_id> next;
+  for (const auto& [id, row] : table().nodes) {
+    if (row.is_draining) next.push_back(id);
+  }
+  if (std::exchange(drained_, next) != next) tag_.clear();
 }
 
 void core::publish_routes(step& at) {
@@ -294,8 +321,12 @@ void core::publish_tag(step& at) {
   const bool is_broken =
       !store_problem_.empty() || (!at.facts.replicas.empty() && std::ranges::all_of(at.facts.replicas, has_failed));
   const bool is_offered = halt_.empty() && !departure_.is_leaving() && !is_broken;
-  std::string next = to_string(
-      host_tag{at.facts.port, guard_.cluster(), is_offered, guard_.backup(), fitness_.update(at), guard_.proof()});
+  host_tag tag{at.facts.port, guard_.cluster(), is_offered, guard_.backup(), fitness_.update(at), guard_.proof()};
+  tag.is_cut_off = is_cut_off(at.now());
+  tag.needs_planner = tag.is_cut_off && at.facts.is_root_head;
+  tag.is_loading = fitness_.update_loading(at) && !tag.is_cut_off;
+  if (tag.is_cut_off) tag.fitness = std::max(tag.fitness, host_fitness::cannot_join);
+  std::string next = to_string(tag);
   if (std::exchange(tag_, next) != next) at.act(action::set_tag{std::move(next)});
   // No event reports a change of this node's own tags.
   const host_list::host* const self = hosts_.find(settings_.id);
@@ -320,6 +351,12 @@ void core::report_problems(step& at) {
 }
 
 // --- the state ---
+
+/// A node that still waits for its first root is not cut off.
+bool core::is_cut_off(time_point now) const {
+  if (!halt_.empty() || !settings_.hosts_replicas || (settings_.has_root && guard_.cluster() == 0)) return false;
+  return !copy_.outage(now).empty() || !table_writes_.refusal(now).empty();
+}
 
 std::string core::table_problem(time_point now) const {
   if (!halt_.empty()) return halt_;
@@ -349,6 +386,10 @@ std::size_t core::fewest_copies() const noexcept {
 detail::data_chains_health core::health(time_point now) const {
   detail::data_chains_health known{chain_state::formed, status(now).health.findings, guard_.cluster(),
                                    table().cluster.is_rebuilt()};
+  const copy_count size = table().cluster.id != 0 ? table().cluster.size() : stored_.size;
+  known.copies = size.copies != 0 || !settings_.hosts_replicas ? size.copies : settings_.copies;
+  known.is_resized = size.resized_at != 0;
+  known.pending_changes = pending_changes(settings_, table(), hosts_, now);
   if (!is_formed()) known.state = halt_.empty() ? chain_state::waiting : chain_state::conflict;
   detail::finding_sink{known.findings, settings_.id}.add(finding_code::leaving, departure_.remark());
   if (mutant(chains_mutation::health_ignores_table))

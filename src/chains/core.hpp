@@ -15,6 +15,8 @@
 #include "chains/operator_calls.hpp"
 #include "chains/placement/departure.hpp"
 #include "chains/placement/fitness_watch.hpp"
+#include "chains/placement/move_watch.hpp"
+#include "chains/placement/own_row.hpp"
 #include "chains/placement/planner.hpp"
 #include "chains/placement/replica_host.hpp"
 #include "chains/placement/restored_chains.hpp"
@@ -32,6 +34,7 @@ struct stored_layout {
   std::uint64_t cluster = 0;  ///< 0: none
   std::set<std::size_t> chains{};
   std::uint64_t backup = 0;  ///< identifies the backup that they were restored from, until there is a `cluster`
+  copy_count size{};
 };
 
 struct counters {
@@ -85,6 +88,8 @@ public:
   [[nodiscard]] const chains::counters& counters() const noexcept { return counters_; }
   /// Returns where this node reaches the replicas of a chain, from head to tail.
   [[nodiscard]] std::vector<endpoint> contacts_of(std::size_t chain) const;
+  /// See `node_facts::drained`.
+  [[nodiscard]] const std::vector<node_id>& drained() const noexcept { return drained_; }
   /// Without a survey.
   [[nodiscard]] chains::status status(time_point now) const;
   [[nodiscard]] std::size_t fewest_copies() const noexcept;
@@ -103,10 +108,14 @@ private:
   void count(const any_action& what);
   void fence(any_action& what) const;
   void host_replicas(step& at);
+  void store_layout(step& at);
+  void report_to_planner(step& at);
+  void note_drained();
   void publish_routes(step& at);
   void publish_tag(step& at);
   void report_problems(step& at);
   void add_own_problems(chains::status& into, time_point now) const;
+  [[nodiscard]] bool is_cut_off(time_point now) const;
   [[nodiscard]] std::string table_problem(time_point now) const;
 
   settings settings_;
@@ -116,6 +125,8 @@ private:
   table_copy copy_;
   host_list hosts_;
   fitness_watch fitness_;
+  move_watch moves_;
+  own_row row_;
   planner planner_;
   replica_host replicas_;
   replica_swaps swaps_;
@@ -140,8 +151,9 @@ private:
   time_point started_at_ = time_point::max();
   std::optional<seen_table> seen_;
   request_id reads_count_from_ = 0;  // earlier ones may show the table before its rebuild
-  std::uint64_t stored_cluster_;
-  std::uint64_t storing_cluster_ = 0;
+  action::store_cluster stored_;
+  action::store_cluster storing_;
+  std::vector<node_id> drained_;
   time_point stores_at_ = time_point::min();  // `max` while the id is written
   std::string halt_;                          // why this node has stopped its chains
   std::string store_problem_;

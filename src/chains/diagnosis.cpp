@@ -9,6 +9,7 @@
 #include "base/codec/cursor.hpp"
 #include "chains/fuller_copy.hpp"
 #include "chains/mutant.hpp"
+#include "chains/pending_changes.hpp"
 #include "chains/placement/placement.hpp"
 #include "chains/placement/planner.hpp"
 #include "chains/rebuild/rebuild_checks.hpp"
@@ -143,7 +144,8 @@ void warn_of_outsiders(const table_rows& table, const host_list& hosts, time_poi
     if (each.is_present && each.tag.cluster != table.cluster.id && names.size() < 200)
       names += (names.empty() ? "" : ", ") + hosts.name_of(id);
   }
-  if (names.empty() || now < hosts.changed_at() + joining_time) return;
+  // The findings of the root explain why nodes wait beside a single one.
+  if (names.empty() || table.cluster.is_alone || now < hosts.changed_at() + joining_time) return;
   detail::finding_sink{into.health.findings}.add(
       finding_code::settings_differ, "these nodes do not read this table of views, and get no replicas: " + names,
       "See their status, and give them the same authority");
@@ -365,10 +367,12 @@ status status_of(const settings& own, const table_rows& table, const host_list& 
   }
   examine_copies(own, hosts, known);
   found.add(finding_code::stop_unsafe, why_not_to_stop(known, own.replicas_min));
-  if (own.hosts_replicas && own.copies != known.copies)
+  if (own.hosts_replicas && own.copies != known.copies && table.cluster.resized_at == 0)
     found.about(own.id).add(finding_code::settings_differ,
                             "the cluster was founded with " + std::to_string(known.copies) +
-                                " copies, and stays so: this node's setting has no effect");
+                                " copies, so this node's setting has no effect",
+                            "To change the number, run `artillery chain resize N`");
+  examine_stalls(table, hosts, known.health.findings);
   warn_of_outsiders(table, hosts, now, known);
   if (!own.id.is_none()) warn_of_placement(own, placement{table, hosts, now - own.replace_after}, known);
   return known;

@@ -30,6 +30,12 @@ enum class chains_mutation : std::uint8_t {
   rebuilds_unfenced,     ///< a rebuild chooses the copies while replicas still run under the lost table
   rebuilds_unasked,      ///< a rebuild does not wait for the operator's consent
   rebuilds_low_epochs,   ///< the epochs of a rebuilt table are not above those in the directories
+  rebuilds_former_size,  ///< a rebuild takes the number of copies from the settings, although it was resized
+  keeps_former_size,     ///< running replicas keep the number of copies with which they were started
+  settles_early,         ///< a resize counts as finished while replicas still move
+  keeps_stalled_move,    ///< a move without progress is never abandoned
+  plans_while_cut_off,   ///< a node that cannot reach the table remains the planner
+  keeps_cut_off_tail,    ///< a chain waits for a tail that cannot reach the table to admit a node
   merges_past_page,      ///< a merged scan continues behind the last key of a chain that has more
 };
 

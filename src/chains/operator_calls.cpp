@@ -4,7 +4,9 @@
 #include <chrono>
 
 #include "artillery/error.hpp"
+#include "chains/pending_changes.hpp"
 #include "chains/placement/planner.hpp"
+#include "chains/resize_checks.hpp"
 #include "chains/table/table_writes.hpp"
 #include "node/diagnosis/findings.hpp"
 
@@ -14,6 +16,7 @@ namespace {
 
 constexpr duration answer_time_min = std::chrono::milliseconds{100};
 constexpr duration answer_time_max = std::chrono::seconds{1};
+constexpr duration resize_write_timeout = std::chrono::seconds{5};
 
 }  // namespace
 
@@ -21,11 +24,21 @@ void operator_calls::update(table_copy& copy, const host_list& hosts, const std:
   for (auto& [call, open] : std::exchange(calls_, {})) {
     if (open.needs_copy_from == 0) open.needs_copy_from = copy.refresh(at);
     const bool drains = open.asked.what == kind::drain || open.asked.what == kind::cancel_drain;
+    const bool resizes = open.asked.what == kind::resize || open.asked.what == kind::check_resize;
     const bool is_late = at.is_due(open.asked.deadline);
     const bool has_copy = copy.is_from(open.needs_copy_from);
     const std::string silence = problem.empty() ? "the table of views has not answered in time" : problem;
     std::optional<call_result> result;
-    if (drains && is_late) {
+    if (open.asked.what == kind::check_settled) {
+      if (is_late) result = {call, {}, silence};
+      if (has_copy) result = {call, {}, pending_changes(at.settings, copy.rows(), hosts, at.now())};
+    } else if (resizes) {
+      if (is_late)
+        result = {call, open.former ? errc::outcome_unknown : errc::not_serving,
+                  open.refusal.empty() ? silence : open.refusal};
+      if (!is_late && has_copy) result = resize(call, open, copy.rows(), hosts, at);
+      if (result) result->former_copies = open.former.value_or(copy.rows().cluster.size()).copies;
+    } else if (drains && is_late) {
       result = {call, open.writing == 0 ? errc::timed_out : errc::outcome_unknown,
                 open.refusal.empty() ? silence : open.refusal};
     } else if (drains && has_copy) {
@@ -90,17 +103,42 @@ std::optional<call_result> operator_calls::drain(call_id call, open_call& open, 
   if (row->second.is_draining == drains) return call_result{call};
   const auto remaining = std::ranges::count_if(hosts.all(), [&](const auto& each) {
     const auto known = table.nodes.find(each.first);  // a node that has just started has no row yet
+    if (table.cluster.is_alone) return false;
     return each.first != node && each.second.is_present && (known == table.nodes.end() || !known->second.is_draining);
   });
   const std::size_t needed = nodes_needed(table.cluster.count, table.cluster.copies);
   if (drains && hosts.is_present(node) && std::cmp_less(remaining, needed)) {
     return call_result{call, errc::last_copy,
                        "too few nodes: all copies need " + std::to_string(needed) + ", and only " +
-                           std::to_string(remaining) + " others are present and not drained. Start more nodes first"};
+                           std::to_string(remaining) +
+                           " others are present and not drained. Start more nodes first, or lower the number of copies "
+                           "with `artillery chain resize N`"};
   }
   table_update update;
-  update.put_node(node, {row->second.zone, drains, row->second.version});
+  node_row next = row->second;
+  next.is_draining = drains;
+  update.put_node(node, next);
   open.writing = at.write(update.finish(), open.asked.deadline - at.now());
+  return std::nullopt;
+}
+
+std::optional<call_result> operator_calls::resize(call_id call, open_call& open, const table_rows& table,
+                                                  const host_list& hosts, step& at) {
+  if (open.writing != 0) return std::nullopt;
+  const copy_count size = table.cluster.size();
+  if (size.copies == open.asked.copies && size.resized_at != 0) return call_result{call};
+  if (open.former && *open.former != size)
+    return call_result{call, errc::busy,
+                       "another resize has set " + std::to_string(size.copies) +
+                           " copies at the same time. Repeat the call to replace it"};
+  if (!open.former) {
+    auto [error, reason] = check_resize(open.asked.copies, at.settings, table, hosts);
+    if (error || open.asked.what == kind::check_resize) return call_result{call, error, std::move(reason)};
+  }
+  open.former = size;
+  table_update update;
+  update.resize(table, open.asked.copies, at.facts.time_of_day);
+  open.writing = at.write(update.finish(), std::min(open.asked.deadline - at.now(), resize_write_timeout));
   return std::nullopt;
 }
 

@@ -15,11 +15,12 @@ namespace artillery::chains {
 /// The calls of operators. Each begins with a new copy of the table.
 class operator_calls {
 public:
-  enum class kind : std::uint8_t { survey, check_stop, drain, cancel_drain };
+  enum class kind : std::uint8_t { survey, check_stop, drain, cancel_drain, check_resize, resize, check_settled };
   struct request {
     kind what = kind::survey;
     time_point deadline;
-    node_id node{};  ///< to drain
+    node_id node{};          ///< to drain
+    std::size_t copies = 0;  ///< of a resize
   };
 
   void begin(call_id call, const request& asked) { calls_[call] = {asked}; }
@@ -37,7 +38,8 @@ private:
     bool has_asked_members = false;
     std::optional<survey_answers> answers{};
     std::error_code error{};
-    std::string refusal{};  ///< the error of its last write
+    std::string refusal{};               ///< the error of its last write
+    std::optional<copy_count> former{};  ///< that a resize replaces
   };
 
   // These return the result when the call has ended.
@@ -45,6 +47,8 @@ private:
                                                          const host_list& hosts, step& at);
   [[nodiscard]] static std::optional<call_result> drain(call_id call, open_call& open, const table_copy& copy,
                                                         const host_list& hosts, step& at);
+  [[nodiscard]] static std::optional<call_result> resize(call_id call, open_call& open, const table_rows& table,
+                                                         const host_list& hosts, step& at);
 
   std::map<call_id, open_call> calls_;
 };

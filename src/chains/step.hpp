@@ -14,6 +14,7 @@
 #include "artillery/logging.hpp"
 #include "artillery/membership/types.hpp"
 #include "artillery/replication/types.hpp"
+#include "chains/table/rows.hpp"
 #include "node/root_state.hpp"
 #include "replication/views/view_authority.hpp"
 
@@ -40,6 +41,7 @@ struct settings {
   std::size_t replicas_min = 1;
   std::size_t store_bytes_max = 0;  ///< of each replica
   bool probes_table = false;        ///< see `table_writes`
+  bool begins_alone = false;  ///< other nodes cannot read a root that this node bootstraps, until its first resize
 };
 
 /// The clients of the chains that this node has used, by chain.
@@ -62,6 +64,7 @@ struct facts {
   /// From `action::start_replica` until `action::erase_replica` has ended.
   std::map<std::size_t, hosted_facts> replicas{};
   detail::root_state root{};
+  std::optional<std::uint64_t> free_bytes{};  ///< of the replicas' disk, some seconds ago; not set without one
 };
 
 namespace action {
@@ -84,15 +87,21 @@ struct answer_replica {
   std::optional<replication::authority_answer> answer{};
 };
 
-/// Writes the id into the node's directory. `core::on_cluster_stored` follows.
+/// Writes these into the node's directory. `core::on_cluster_stored` follows.
 struct store_cluster {
   std::uint64_t id = 0;
+  copy_count size{};
 };
 struct start_replica {
   std::size_t chain = 0;
   std::uint64_t incarnation = 0;  ///< unless its directory has one
   std::size_t copies = 0;
   endpoint at;
+};
+/// Sets `replicas_wanted` of a running replica.
+struct set_copies {
+  std::size_t chain = 0;
+  std::size_t copies = 0;
 };
 /// Ends the replica, and then deletes its directory.
 struct erase_replica {
@@ -114,12 +123,12 @@ struct change_view {
   replication::view_change what;
   duration timeout{};
 };
-/// For all replicas.
 struct hint {
   node_id about;
   replication::peer_hint what{};
+  std::optional<std::size_t> chain{};  ///< not set: for all replicas
 };
-/// Likewise.
+/// For all replicas.
 struct move_replicas {
   endpoint to;
 };
@@ -132,6 +141,7 @@ struct set_route {
   friend bool operator==(const set_route&, const set_route&) = default;
 };
 
+/// Also makes the node read `core::drained` again.
 struct set_tag {
   std::string rest;  ///< see `node_core::set_chains_tag`
 };
@@ -156,7 +166,7 @@ using any_action =
     std::variant<action::read_table, action::write_table, action::answer_replica, action::store_cluster,
                  action::start_replica, action::erase_replica, action::halt, action::resume, action::revive_root,
                  action::retire, action::change_view, action::hint, action::move_replicas, action::set_route,
-                 action::set_tag, action::ask_members, action::answer_query>;
+                 action::set_tag, action::ask_members, action::answer_query, action::set_copies>;
 
 /// The end of a user's call.
 struct replica_report {
@@ -178,7 +188,8 @@ struct call_result {
   std::string text{};         ///< the cause of the error; of a survey or stop check, why no node should be stopped
   chains::status surveyed{};  ///< of a survey
   rebuild_report rebuilt{};
-  survey_answers answers{};  ///< of a survey
+  survey_answers answers{};       ///< of a survey
+  std::size_t former_copies = 0;  ///< of a resize
 };
 
 struct output {

@@ -32,8 +32,8 @@ struct config {
   /// Number of chains, from 1 to 1,024. Choose the number of nodes that you expect: it changes only by a restore.
   /// With 1 and no `table`, the node has one chain with its own voters, as if `node_config::chains` were unset.
   std::size_t count = 1;
-  /// Number of replicas of each chain, at most 7. It cannot change later. With 0 (default), it is
-  /// `node_config::expect`, but at most 3 with a root.
+  /// Number of replicas of each chain in a new cluster, at most 7. `node::async_resize` changes it later.
+  /// With 0 (default), it is `node_config::expect`, but at most 3 with a root.
   std::size_t copies = 0;
   /// Where the views are. If it is not set (default), `node_config::expect` nodes keep them in a root chain.
   std::shared_ptr<chains::table> table = {};

@@ -598,7 +598,8 @@ struct learner_status {
   bool reachable = true;  ///< false if the tail cannot connect to the learner: see `event::kind::learner_unreachable`
   /// Expected time until the snapshot is complete, and then until the learner has caught up. Not set without progress.
   std::optional<duration> remaining = {};
-  bool slows_writes = false;  ///< true while the tail slows the writers, so that the learner can catch up
+  bool slows_writes = false;       ///< true while the tail slows the writers, so that the learner can catch up
+  std::uint64_t objects_sent = 0;  ///< number of objects of the snapshot that the tail has sent
 
   friend bool operator==(const learner_status&, const learner_status&) noexcept = default;
 };

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/deadline.hpp"
 #include "base/entropy.hpp"
 #include "chains/configs.hpp"
 #include "chains/io/root_table.hpp"
@@ -24,6 +25,10 @@ stored_layout stored_in(const chains_folder& folder, const node_config& node) {
   stored_layout stored;
   if (node.expect != 0) static_cast<void>(folder.read(stored));
   return stored;
+}
+
+time_point end_of_call(duration timeout) {
+  return detail::deadline_after(clock::now(), timeout).value_or(time_point::max());
 }
 
 }  // namespace
@@ -121,6 +126,25 @@ void chains_driver::stay() {
 
 void chains_driver::check_stop(duration timeout, std::function<void(std::error_code, std::string)> done) {
   begin({operator_calls::kind::check_stop, clock::now() + timeout},
+        [done = std::move(done)](call_result result) { done(result.error, std::move(result.text)); });
+}
+
+void chains_driver::check_resize(std::size_t copies, const resize_options& how, resize_handler done) {
+  begin({operator_calls::kind::check_resize, end_of_call(how.timeout), {}, copies},
+        [done = std::move(done)](call_result result) {
+          done(result.error, {result.former_copies, result.former_copies, std::move(result.text)});
+        });
+}
+
+void chains_driver::resize(std::size_t copies, const resize_options& how, resize_handler done) {
+  begin({operator_calls::kind::resize, end_of_call(how.timeout), {}, copies}, [copies, done = std::move(done)](
+                                                                                  call_result result) {
+    done(result.error, {result.error ? result.former_copies : copies, result.former_copies, std::move(result.text)});
+  });
+}
+
+void chains_driver::check_settled(duration timeout, std::function<void(std::error_code, std::string)> done) {
+  begin({operator_calls::kind::check_settled, end_of_call(timeout)},
         [done = std::move(done)](call_result result) { done(result.error, std::move(result.text)); });
 }
 
@@ -222,7 +246,7 @@ void chains_driver::perform(const action::store_cluster& what) {
     post([this, problem] { input([&] { core_.on_cluster_stored(*problem, clock::now()); }); });
   };
   if (net::detached_calls::run(
-          strand_, [folder = folder_, id = what.id, problem] { *problem = folder.store_cluster(id); }, then))
+          strand_, [folder = folder_, what, problem] { *problem = folder.store_cluster(what); }, then))
     then();
 }
 
@@ -230,6 +254,10 @@ void chains_driver::perform(const action::halt& /*what*/) {
   if (parts_.cluster != nullptr) return clients_.suspend(errc::table_mismatch);  // a node goes on, and shows the cause
   clients_.close(errc::table_mismatch);
   parts_.failed(errc::table_mismatch);
+}
+
+void chains_driver::perform(const action::set_copies& what) {
+  if (replication::replica* const own = replicas_->find(what.chain)) own->set_replicas_wanted(what.copies);
 }
 
 void chains_driver::perform(const action::retire& what) {
@@ -243,7 +271,9 @@ void chains_driver::perform(const action::change_view& what) {
 }
 
 void chains_driver::perform(const action::hint& what) {
-  if (replicas_ != nullptr) replicas_->for_each([&](replication::replica& each) { each.hint(what.about, what.what); });
+  if (replicas_ == nullptr) return;
+  if (!what.chain) return replicas_->for_each([&](replication::replica& each) { each.hint(what.about, what.what); });
+  if (replication::replica* const own = replicas_->find(*what.chain)) own->hint(what.about, what.what);
 }
 
 void chains_driver::perform(const action::move_replicas& what) {
@@ -313,6 +343,11 @@ std::size_t chains_driver::fewest_copies() const {
 detail::data_chains_health chains_driver::health() const {
   const std::lock_guard guard{mutex_};
   return core_.health(clock::now());
+}
+
+std::vector<node_id> chains_driver::drained() const {
+  const std::lock_guard guard{mutex_};
+  return core_.drained();
 }
 
 void chains_driver::visit_metrics(const metric_sink& visit) const {

@@ -35,6 +35,9 @@ public:
   void leave(const leave_options& how, std::function<void(std::error_code)> done) override;
   void stay() override;
   void check_stop(duration timeout, std::function<void(std::error_code, std::string)> done) override;
+  void check_resize(std::size_t copies, const resize_options& how, resize_handler done) override;
+  void resize(std::size_t copies, const resize_options& how, resize_handler done) override;
+  void check_settled(duration timeout, std::function<void(std::error_code, std::string)> done) override;
   void stop(std::function<void()> done) override;
 
   // --- any thread ---
@@ -47,6 +50,7 @@ public:
   }
   [[nodiscard]] std::shared_ptr<replication::replica> replica_of(std::size_t index) const override;
   [[nodiscard]] detail::data_chains_health health() const override;
+  [[nodiscard]] std::vector<node_id> drained() const override;
   void visit_metrics(const metric_sink& visit) const override;
   [[nodiscard]] chains::status status() const;
   [[nodiscard]] std::size_t fewest_copies() const;
@@ -89,6 +93,7 @@ private:
   void perform(const action::halt& what);
   void perform(const action::resume& /*what*/) { clients_.resume(); }
   void perform(const action::revive_root& /*what*/) const { parts_.revive_root(); }
+  void perform(const action::set_copies& what);
   void perform(const action::retire& what);
   void perform(const action::change_view& what);
   void perform(const action::hint& what);

@@ -98,6 +98,10 @@ std::string chains_folder::read_layout(stored_layout& into) const {
     return "the file " + file + " is from a later release; nothing was changed. Upgrade this node";
   if (!words || (into.cluster == 0 && into.backup == 0))
     return "the file " + file + " is damaged; nothing was changed. Copy it from another node of this cluster";
+  // The file of 0.3 ends here.
+  if (!(words >> name >> into.size.copies >> name >> into.size.resized_at) ||
+      into.size.copies > node_config::expect_max)
+    into.size = {};
   if (count != count_) {
     return "the directory " + directory_ + " belongs to a cluster with " + std::to_string(count) +
            " chains, but this node is configured for " + std::to_string(count_) +
@@ -118,8 +122,10 @@ std::error_code chains_folder::store_backup(std::uint64_t mark) const {
   return write_layout("any\nbackup " + std::to_string(mark));
 }
 
-std::string chains_folder::store_cluster(std::uint64_t id) const {
-  const auto error = write_layout(std::string{has_root_ ? "root" : "outside"} + "\ncluster " + std::to_string(id));
+std::string chains_folder::store_cluster(const action::store_cluster& what) const {
+  const auto error =
+      write_layout(std::string{has_root_ ? "root" : "outside"} + "\ncluster " + std::to_string(what.id) + "\ncopies " +
+                   std::to_string(what.size.copies) + "\nresized " + std::to_string(what.size.resized_at));
   return error ? "the file " + path() +
                      "/layout cannot be written, so this node takes no replicas: " + detail::explain_disk_error(error)
                : "";
@@ -177,6 +183,12 @@ std::uint64_t chains_folder::size_of_engine(std::size_t chain) const {
     if (!is_no_file) sum += size;
   }
   return sum;
+}
+
+std::optional<std::uint64_t> chains_folder::free_space() const {
+  std::error_code error;
+  const fs::space_info disk = fs::space(is_there(path()) ? path() : directory_, error);
+  return error || disk.capacity == 0 ? std::nullopt : std::optional<std::uint64_t>{disk.available};
 }
 
 std::error_code chains_folder::clear_erased(std::size_t chain) const {

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -19,7 +20,7 @@ public:
 
   /// Also refuses a directory that was used with another number of chains, or another kind of table.
   [[nodiscard]] std::string read(stored_layout& into) const;
-  [[nodiscard]] std::string store_cluster(std::uint64_t id) const;
+  [[nodiscard]] std::string store_cluster(const action::store_cluster& what) const;
   /// Makes the folder of a node that is restored. It suits both kinds of table.
   [[nodiscard]] std::error_code store_backup(std::uint64_t mark) const;
   /// Deletes the folder of a replica that has ended. A crash leaves all of it or nothing. Data that the replica has set
@@ -37,6 +38,8 @@ public:
   [[nodiscard]] std::string restoring_of(std::size_t chain) const { return path_of(chain) + ".restoring"; }
   /// Leaves out the files that cannot be read, or are removed meanwhile.
   [[nodiscard]] std::uint64_t size_of_engine(std::size_t chain) const;
+  /// Returns nothing if the file system does not report it.
+  [[nodiscard]] std::optional<std::uint64_t> free_space() const;
 
 private:
   [[nodiscard]] std::string path() const { return directory_ + "/chains"; }

@@ -227,16 +227,19 @@ void hosted_replicas::answer(const action::answer_replica& what) {
 // --- the state ---
 
 void hosted_replicas::tend_stores(time_point now) {
-  if (!chains_.open_store || now < tends_at_ || replicas_.empty()) return;
+  if (!node_.store_objects || now < tends_at_) return;
+  const auto free = std::make_shared<std::optional<std::uint64_t>>();
   const auto sizes = std::make_shared<std::map<std::size_t, std::uint64_t>>();
   for (auto& [chain, own] : replicas_) {
-    sizes->emplace(chain, 0);
+    if (chains_.open_store) sizes->emplace(chain, 0);
     if (const auto again = std::exchange(own.unopened, std::nullopt)) open_store(*again);
   }
-  const auto measure = [folder = folder_, sizes] {
+  const auto measure = [folder = folder_, sizes, free] {
+    *free = folder.free_space();
     for (auto& [chain, size] : *sizes) size = folder.size_of_engine(chain);
   };
-  const auto then = [this, sizes] {
+  const auto then = [this, sizes, free] {
+    free_bytes_ = *free;
     for (auto& [chain, own] : replicas_) own.engine_bytes = (*sizes)[chain];
     tends_at_ = clock::now() + tending_interval;
   };
@@ -257,6 +260,7 @@ void hosted_replicas::for_each(const std::function<void(replication::replica&)>&
 
 void hosted_replicas::describe(facts& into, bool counts_objects) const {
   into.port = port_->bound().port();
+  into.free_bytes = free_bytes_;
   for (const auto& [chain, own] : replicas_) {
     hosted_facts& known = into.replicas[chain];
     known.failure = own.failure;

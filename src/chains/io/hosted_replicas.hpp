@@ -42,7 +42,7 @@ public:
   void start(const action::start_replica& what);
   void erase(const action::erase_replica& what);
   void answer(const action::answer_replica& what);
-  /// Does what is due: opens the stores again that could not be opened, and finds the sizes of all.
+  /// Does what is due: opens the stores again that could not be opened, and measures them and their disk.
   void tend_stores(time_point now);
   /// Ends all replicas, and starts no more. `done` follows when they have ended.
   void stop(std::function<void()> done);
@@ -84,6 +84,7 @@ private:
   std::map<call_id, replica_seat::answer_handler> questions_;
   call_id last_question_ = 0;
   std::size_t running_ = 0;
+  std::optional<std::uint64_t> free_bytes_;
   time_point tends_at_{};  // `max` while it measures
   bool is_stopping_ = false;
   std::vector<std::function<void()>> on_stopped_;

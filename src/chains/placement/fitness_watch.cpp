@@ -33,4 +33,11 @@ host_fitness fitness_watch::update(step& at) {
   return at.is_due(rests_until_) ? host_fitness::fit : host_fitness::resting;
 }
 
+bool fitness_watch::update_loading(step& at) {
+  const auto loads = [](const auto& each) { return each.second.failure.empty() && each.second.status.view.epoch == 0; };
+  loads_since_ =
+      std::ranges::any_of(at.facts.replicas, loads) ? std::optional{loads_since_.value_or(at.now())} : std::nullopt;
+  return loads_since_ && at.is_due(*loads_since_ + unfit_patience);
+}
+
 }  // namespace artillery::chains

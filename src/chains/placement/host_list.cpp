@@ -16,6 +16,12 @@ namespace {
 
 constexpr std::size_t dissenters_size_max = 200;
 
+// Tags have little room, so these share one number.
+constexpr unsigned fitness_bits = 3;
+constexpr unsigned cut_off_bit = 4;
+constexpr unsigned needs_planner_bit = 8;
+constexpr unsigned loading_bit = 16;
+
 /// Removes a number and the space after it. Returns 0 if there is none.
 template <class Number>
 Number take_number(std::string_view& text) {
@@ -33,9 +39,11 @@ std::optional<std::string_view> find_tag(const membership::member& of, std::stri
 }  // namespace
 
 std::string to_string(const host_tag& tag) {
-  std::vector<std::uint64_t> rest{tag.backup, static_cast<std::uint64_t>(tag.fitness), tag.proof.chain, tag.proof.epoch,
-                                  tag.proof.incarnation};
-  while (!rest.empty() && rest.back() == 0) rest.pop_back();
+  const unsigned state = static_cast<unsigned>(tag.fitness) | (tag.is_cut_off ? cut_off_bit : 0) |
+                         (tag.needs_planner ? needs_planner_bit : 0) | (tag.is_loading ? loading_bit : 0);
+  std::vector<std::uint64_t> rest{tag.backup, state, tag.proof.chain, tag.proof.epoch, tag.proof.incarnation};
+  // The tag of 0.3 ends before the state.
+  while (rest.size() > 2 && rest.back() == 0) rest.pop_back();
   std::string text = std::to_string(tag.port) + ' ' + std::to_string(tag.cluster) + (tag.is_offered ? " 1" : " 0");
   for (const std::uint64_t each : rest) text += ' ' + std::to_string(each);
   return text;
@@ -62,11 +70,18 @@ void host_list::update(const std::vector<membership::member>& members, std::size
     known.tag.cluster = take_number<std::uint64_t>(text);
     known.tag.is_offered = take_number<int>(text) == 1;
     known.tag.backup = take_number<std::uint64_t>(text);
-    known.tag.fitness = std::min(host_fitness{take_number<std::uint8_t>(text)}, host_fitness::unfit);
+    known.is_older = known.tag.port != 0 && text.empty();
+    const auto state = take_number<unsigned>(text);
+    known.tag.fitness = static_cast<host_fitness>(state & fitness_bits);
+    known.tag.is_cut_off = (state & cut_off_bit) != 0;
+    known.tag.needs_planner = (state & needs_planner_bit) != 0;
+    known.tag.is_loading = (state & loading_bit) != 0;
     known.tag.proof = {take_number<std::size_t>(text), take_number<std::uint64_t>(text),
                        take_number<std::uint64_t>(text)};
     const host* const before = find(each.id);
     known.worsened_at = before == nullptr || before->tag.fitness < known.tag.fitness ? now : before->worsened_at;
+    known.access_changed_at =
+        before == nullptr || before->tag.is_cut_off != known.tag.is_cut_off ? now : before->access_changed_at;
     known.at = each.at.with_port(known.tag.port);
     known.reached_at = each.reached_at.is_none() ? known.at : each.reached_at.with_port(known.tag.port);
     known.runs = runs && known.tag.port != 0;

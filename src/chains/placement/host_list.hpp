@@ -31,7 +31,10 @@ struct host_tag {
   bool is_offered = true;     ///< false if it leaves, has stopped its chains, or can run no replica
   std::uint64_t backup = 0;   ///< see `stored_layout`
   host_fitness fitness = host_fitness::fit;
-  rollback_proof proof{};  ///< of a node that has stopped its chains
+  rollback_proof proof{};      ///< of a node that has stopped its chains
+  bool is_cut_off = false;     ///< the table does not answer its reads or its writes
+  bool needs_planner = false;  ///< it is cut off, and is the root's head
+  bool is_loading = false;     ///< a replica still reads its directory, some seconds after its start
 };
 [[nodiscard]] std::string to_string(const host_tag& tag);
 
@@ -46,8 +49,10 @@ public:
     host_tag tag;
     bool is_present = false;
     time_point absent_since{};
-    bool runs = false;         ///< with a port for replicas, even if it is not offered
-    time_point worsened_at{};  ///< when `tag.fitness` last became worse
+    bool runs = false;               ///< with a port for replicas, even if it is not offered
+    time_point worsened_at{};        ///< when `tag.fitness` last became worse
+    time_point access_changed_at{};  ///< when `tag.is_cut_off` last changed
+    bool is_older = false;           ///< it runs 0.3
   };
 
   void update(const std::vector<membership::member>& members, std::size_t count, time_point now);

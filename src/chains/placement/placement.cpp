@@ -6,8 +6,36 @@
 #include <utility>
 
 #include "artillery/chains/types.hpp"
+#include "chains/mutant.hpp"
 
 namespace artillery::chains {
+
+namespace {
+
+std::uint64_t data_at(const node_row& node, std::size_t chain) {
+  const auto found = node.data_bytes.find(chain);
+  return found == node.data_bytes.end() ? 0 : found->second;
+}
+
+std::uint64_t data_of(const table_rows& table, std::size_t chain) {
+  std::uint64_t largest = 0;
+  for (const replication::member& each : table.view_of(chain).replicas) {
+    if (const auto row = table.nodes.find(each.id.node); row != table.nodes.end())
+      largest = std::max(largest, data_at(row->second, chain));
+  }
+  return largest;
+}
+
+std::uint64_t space_for(std::uint64_t data) noexcept {
+  constexpr std::uint64_t of_empty_replica = std::uint64_t{4} << 20U;
+  return of_empty_replica + 2 * data;
+}
+
+}  // namespace
+
+std::uint64_t space_needed(const table_rows& table, std::size_t chain) {
+  return space_for(data_of(table, chain));
+}
 
 bool placement::node_load::has_room() const noexcept {
   return is_present && !is_draining && chains.size() < replicas_per_node_max;
@@ -22,11 +50,14 @@ placement::placement(const table_rows& table, const host_list& hosts, time_point
     : table_{table}, hosts_{hosts}, lost_before_{lost_before} {
   for (const auto& [id, row] : table.nodes) nodes_[id] = {row.zone, hosts.is_present(id), row.is_draining};
   for (auto& [id, node] : nodes_) {
+    node.row = &table.nodes.at(id);
     if (!node.is_present) continue;
     const host_list::host& known = hosts.all().at(id);
     node.fitness = known.tag.fitness;
     node.needs_relief = node.fitness >= host_fitness::cannot_join && known.worsened_at <= unfit_before;
+    if (!node.row->stalls.empty()) node.fitness = std::max(node.fitness, host_fitness::resting);
   }
+  for (std::size_t chain = 0; chain < table.cluster.count; ++chain) data_bytes_.push_back(data_of(table, chain));
   for (const auto& [chain, wanted] : table.wanted) {
     const replication::view& view = table.view_of(chain);
     chains_[chain] = {wanted.nodes, !is_in_place(view, wanted)};
@@ -43,7 +74,13 @@ placement::placement(const table_rows& table, const host_list& hosts, time_point
     if (node.is_draining || (!node.is_present && node.chains.empty())) continue;
     ++members_;
     if (!node.is_present) ++absent_;
+    if (!node.is_present && hosts.absent_since(id) <= lost_before) ++lost_;
   }
+}
+
+bool placement::is_frozen() const noexcept {
+  const bool is_single_loss = absent_ == 1 && lost_ == 1 && members_ >= 3;
+  return absent_ != 0 && 3 * absent_ >= members_ && !is_single_loss;
 }
 
 void placement::count(std::size_t chain, bool adds) {
@@ -70,7 +107,7 @@ void placement::begin(const planned_move& move) {
 std::optional<planned_move> placement::place(std::size_t chain) const {
   std::vector<node_id> nodes;
   while (nodes.size() < table_.cluster.copies) {
-    const auto next = best_partner(nodes, {});
+    const auto next = best_partner(chain, nodes, {});
     if (!next) return std::nullopt;
     nodes.push_back(*next);
   }
@@ -102,8 +139,10 @@ std::vector<node_id> placement::emptiest(std::size_t count) const {
 }
 
 std::optional<planned_move> placement::next_move() const {
-  if (is_frozen()) return std::nullopt;
-  auto next = add_copy();
+  auto next = drop_copies();
+  if (next || is_frozen()) return next;
+  next = abandon_move();
+  if (!next) next = add_copy();
   if (!next) next = replace_node();
   if (!next) next = relieve_node();
   // Until all nodes that must go are replaced, the counts of the others do not show what is needed.
@@ -118,7 +157,43 @@ std::optional<planned_move> placement::next_move() const {
 
 // --- the rules, in their order ---
 
-/// A restored or rebuilt chain begins with too few nodes. It admits returning ones, even if they are not wanted.
+/// After a resize. The surplus replicas withdraw only while all others serve, so a wrong choice loses nothing.
+std::optional<planned_move> placement::drop_copies() const {
+  for (const auto& [chain, load] : chains_) {
+    if (load.is_planned || load.nodes.size() <= table_.cluster.copies) continue;
+    const replication::view& view = table_.view_of(chain);
+    const auto serves = [&](const node_id& each) { return nodes_.at(each).is_present && has_replica_at(view, each); };
+    if (std::ranges::none_of(view.replicas, [&](const auto& each) { return serves(each.id.node); })) continue;
+    std::vector<node_id> nodes = load.nodes;
+    const auto surplus_rank = [&](const node_id& each) {
+      const node_load& node = nodes_.at(each);
+      const bool is_durable = node.row != nullptr && node.row->free_bytes;
+      return std::tuple{!node.is_present, !serves(each),           !is_durable,        node.is_draining,
+                        node.fitness,     in_zone_of(each, nodes), node.chains.size(), each != nodes.front()};
+    };
+    while (nodes.size() > table_.cluster.copies) nodes.erase(std::ranges::max_element(nodes, {}, surplus_rank));
+    return planned_move{chain, std::move(nodes)};
+  }
+  return std::nullopt;
+}
+
+/// A stalled move stays if there is no other node. Nodes that have failed at this chain do not take turns.
+std::optional<planned_move> placement::abandon_move() const {
+  if (mutant(chains_mutation::keeps_stalled_move)) return std::nullopt;
+  for (const auto& [id, node] : nodes_) {
+    for (const std::size_t chain : node.chains) {
+      if (!node.has_stalled(chain) || chains_.at(chain).is_planned || has_replica_at(table_.view_of(chain), id))
+        continue;
+      if (auto next = keep_replica(chain, id)) return next;
+      const auto to = best_partner(chain, others_than(id, chain), id);
+      if (!to || nodes_.at(*to).has_stalled(chain)) continue;
+      if (auto next = move(chain, id, *to)) return next;
+    }
+  }
+  return std::nullopt;
+}
+
+/// A resized, restored or rebuilt chain has too few nodes. It admits returning ones, even if they are not wanted.
 std::optional<planned_move> placement::add_copy() const {
   for (const auto& [chain, load] : chains_) {
     if (load.is_planned || load.nodes.size() >= table_.cluster.copies) continue;
@@ -130,7 +205,7 @@ std::optional<planned_move> placement::add_copy() const {
       return next;
     }
     if (!std::ranges::all_of(load.nodes, [&](const node_id& each) { return has_replica_at(view, each); })) continue;
-    const auto to = best_partner(load.nodes, {});
+    const auto to = best_partner(chain, load.nodes, {});
     if (!to || nodes_.at(*to).is_busy()) continue;
     planned_move next{chain, load.nodes};
     next.nodes.push_back(*to);
@@ -145,7 +220,7 @@ std::optional<planned_move> placement::replace_node() const {
     for (const std::size_t chain : node.chains) {
       if (!must_go(id, chain)) continue;
       // A chain that lacks a copy does not wait for a new node: its first moves may be stuck.
-      const auto to = best_partner(others_than(id, chain), id, !node.is_present);
+      const auto to = best_partner(chain, others_than(id, chain), id, !node.is_present);
       if (auto next = to ? move(chain, id, *to) : std::nullopt) return next;
       if (auto next = node.is_present ? std::nullopt : keep_replica(chain, id)) return next;
     }
@@ -165,10 +240,10 @@ std::optional<planned_move> placement::relieve_node() const {
       const bool serves = has_replica_at(view, id);
       if (!must_go(id, chain) || (serves && node.fitness != host_fitness::unfit)) continue;
       const std::vector<node_id> others = others_than(id, chain);
-      const auto to = best_partner(others, id);
+      const auto to = best_partner(chain, others, id);
       // With two copies, the writes wait for this replica, which is worse than a shared zone.
       if (to && serves && others.size() > 1 && in_zone_of(*to, others) > in_zone_of(id, others)) continue;
-      if (to && is_fit(*to) && std::ranges::any_of(view.replicas, is_sound)) {
+      if (to && is_fit(*to, chain) && std::ranges::any_of(view.replicas, is_sound)) {
         if (auto next = move(chain, id, *to)) return next;
       } else if (auto next = serves ? std::nullopt : keep_replica(chain, id)) {
         return next;
@@ -222,8 +297,8 @@ std::optional<planned_move> placement::spread_over_zones() const {
       const std::vector<node_id> others = others_than(from, chain);
       const std::size_t crowd = in_zone_of(from, others);
       if (std::ranges::none_of(zones, [&](const std::string& zone) { return has_fewer(zone, crowd); })) continue;
-      const auto to = best_partner(others, from);
-      if (!to || !is_fit(*to) || in_zone_of(*to, others) >= crowd) continue;
+      const auto to = best_partner(chain, others, from);
+      if (!to || !is_fit(*to, chain) || in_zone_of(*to, others) >= crowd) continue;
       if (auto next = move(chain, from, *to)) return next;
     }
   }
@@ -242,8 +317,8 @@ std::optional<planned_move> placement::balance_replicas() const {
     for (const node_id& from : sources) {
       for (const std::size_t chain : nodes_.at(from).chains) {
         const std::vector<node_id> others = others_than(from, chain);
-        const auto to = best_partner(others, from);
-        if (!to || !is_fit(*to) || nodes_.at(*to).chains.size() + 2 > load ||
+        const auto to = best_partner(chain, others, from);
+        if (!to || !is_fit(*to, chain) || nodes_.at(*to).chains.size() + 2 > load ||
             in_zone_of(*to, others) > in_zone_of(from, others))
           continue;
         if (auto next = chains_.at(chain).is_moving ? std::nullopt : move(chain, from, *to)) return next;
@@ -270,33 +345,54 @@ std::optional<planned_move> placement::balance_heads() const {
 
 // --- choices ---
 
+bool placement::is_fit(const node_id& node, std::size_t chain) const {
+  return nodes_.at(node).fitness == host_fitness::fit && has_space(nodes_.at(node), chain);
+}
+
+/// Also counts the data that the node has yet to receive or to report.
+bool placement::has_space(const node_load& node, std::size_t chain) const {
+  if (node.row == nullptr || !node.row->free_bytes) return true;
+  const auto size_of = [this](std::size_t each) { return each < data_bytes_.size() ? data_bytes_[each] : 0; };
+  std::uint64_t needed = space_for(size_of(chain));
+  for (const std::size_t each : node.chains)
+    needed += size_of(each) - std::min(size_of(each), data_at(*node.row, each));
+  return needed <= *node.row->free_bytes;
+}
+
 std::size_t placement::in_zone_of(const node_id& node, const std::vector<node_id>& others) const {
   const std::string& zone = nodes_.at(node).zone;
   return static_cast<std::size_t>(
       std::ranges::count_if(others, [&](const node_id& each) { return nodes_.at(each).zone == zone; }));
 }
 
-/// Prefers a fit node, another zone, then fewer replicas. Among equals, new partners spread the load of a failed node.
-std::optional<node_id> placement::best_partner(const std::vector<node_id>& others, const node_id& instead_of,
-                                               bool is_urgent) const {
+/// Prefers a node with space, a fit one, another zone, then fewer replicas.
+/// Among equals, new partners spread the load of a failed node.
+std::optional<node_id> placement::best_partner(std::size_t chain, const std::vector<node_id>& others,
+                                               const node_id& instead_of, bool is_urgent) const {
   std::map<node_id, std::size_t> shared;
   for (const node_id& other : others) {
-    for (const std::size_t chain : nodes_.at(other).chains) {
-      for (const node_id& each : chains_.at(chain).nodes) ++shared[each];
+    for (const std::size_t held : nodes_.at(other).chains) {
+      for (const node_id& each : chains_.at(held).nodes) ++shared[each];
     }
   }
   std::vector<const std::string*> zones;
   zones.reserve(others.size());
   for (const node_id& each : others) zones.push_back(&nodes_.at(each).zone);
-  std::optional<std::tuple<host_fitness, std::ptrdiff_t, std::size_t, bool, std::size_t, node_id>> best;
+  std::optional<std::tuple<bool, bool, host_fitness, std::ptrdiff_t, std::size_t, bool, std::size_t, node_id>> best;
   for (const auto& [id, node] : nodes_) {
     if (!node.has_room() || id == instead_of || std::ranges::count(others, id) != 0) continue;
     if (is_urgent && node.is_busy() && !node.has_replica) continue;
     const auto crowd =
         std::ranges::count_if(zones, [&zone = node.zone](const std::string* each) { return *each == zone; });
     const auto known = shared.find(id);
-    const std::tuple cost{
-        node.fitness, crowd, node.chains.size(), node.is_busy(), known == shared.end() ? 0 : known->second, id};
+    const std::tuple cost{node.has_stalled(chain),
+                          !has_space(node, chain),
+                          node.fitness,
+                          crowd,
+                          node.chains.size(),
+                          node.is_busy(),
+                          known == shared.end() ? 0 : known->second,
+                          id};
     if (!best || cost < *best) best = cost;
   }
   return best ? std::optional{std::get<node_id>(*best)} : std::nullopt;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -17,6 +18,9 @@ struct planned_move {
   std::vector<node_id> nodes;
 };
 
+/// Returns the free disk space that a node needs for a new replica of this chain, including room to compact it.
+[[nodiscard]] std::uint64_t space_needed(const table_rows& table, std::size_t chain);
+
 /// Counts what the table wants at each node, and finds the next change by the rules of placement
 /// (docs/internals/many-chains.md). It keeps references to its arguments.
 class placement {
@@ -32,7 +36,7 @@ public:
   void begin(const planned_move& move);
 
   /// Whether so many nodes are absent that nothing moves.
-  [[nodiscard]] bool is_frozen() const noexcept { return absent_ != 0 && 3 * absent_ >= members_; }
+  [[nodiscard]] bool is_frozen() const noexcept;
 
 private:
   struct node_load {
@@ -45,7 +49,9 @@ private:
     bool has_replica = false;  // in any view, wanted or not
     host_fitness fitness = host_fitness::fit;
     bool needs_relief = false;  // its trouble has lasted
+    const node_row* row = nullptr;
 
+    [[nodiscard]] bool has_stalled(std::size_t chain) const { return row != nullptr && row->stalls.contains(chain); }
     [[nodiscard]] bool has_room() const noexcept;
     [[nodiscard]] bool is_busy() const noexcept;
   };
@@ -55,6 +61,8 @@ private:
     bool is_planned = false;
   };
 
+  [[nodiscard]] std::optional<planned_move> drop_copies() const;
+  [[nodiscard]] std::optional<planned_move> abandon_move() const;
   [[nodiscard]] std::optional<planned_move> add_copy() const;
   [[nodiscard]] std::optional<planned_move> replace_node() const;
   [[nodiscard]] std::optional<planned_move> relieve_node() const;
@@ -64,11 +72,12 @@ private:
 
   [[nodiscard]] bool leaves_room(const std::vector<node_id>& taken) const;
   [[nodiscard]] std::vector<node_id> emptiest(std::size_t count) const;
-  [[nodiscard]] bool is_fit(const node_id& node) const { return nodes_.at(node).fitness == host_fitness::fit; }
+  [[nodiscard]] bool is_fit(const node_id& node, std::size_t chain) const;
+  [[nodiscard]] bool has_space(const node_load& node, std::size_t chain) const;
   [[nodiscard]] bool must_go(const node_id& node, std::size_t chain) const;
   [[nodiscard]] std::size_t in_zone_of(const node_id& node, const std::vector<node_id>& others) const;
-  [[nodiscard]] std::optional<node_id> best_partner(const std::vector<node_id>& others, const node_id& instead_of,
-                                                    bool is_urgent = false) const;
+  [[nodiscard]] std::optional<node_id> best_partner(std::size_t chain, const std::vector<node_id>& others,
+                                                    const node_id& instead_of, bool is_urgent = false) const;
   [[nodiscard]] std::optional<planned_move> keep_replica(std::size_t chain, const node_id& absent) const;
   [[nodiscard]] std::optional<planned_move> move(std::size_t chain, const node_id& from, const node_id& to) const;
   [[nodiscard]] std::vector<node_id> with_best_head(std::vector<node_id> nodes) const;
@@ -80,8 +89,10 @@ private:
   time_point lost_before_;
   std::map<node_id, node_load> nodes_;
   std::map<std::size_t, chain_load> chains_;
-  std::size_t members_ = 0;  // nodes that are not drained, and are present or hold a chain
-  std::size_t absent_ = 0;   // of these
+  std::size_t members_ = 0;                // nodes that are not drained, and are present or hold a chain
+  std::size_t absent_ = 0;                 // of these
+  std::size_t lost_ = 0;                   // of the absent ones
+  std::vector<std::uint64_t> data_bytes_;  // by chain
 };
 
 }  // namespace artillery::chains

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "artillery/replication/slots.hpp"
+#include "chains/mutant.hpp"
 #include "chains/placement/placement.hpp"
 #include "replication/views/epoch_layout.hpp"
 
@@ -17,10 +18,13 @@ namespace {
 constexpr duration founding_calm = std::chrono::seconds{1};
 constexpr duration plan_interval = std::chrono::seconds{1};
 constexpr duration plan_timeout = std::chrono::seconds{5};
+/// In a network partition, a second planner may register the nodes that this one erases.
+constexpr duration erasure_interval = std::chrono::seconds{10};
 
 /// A later node must show that it reads this table. The founders cannot know the cluster's id yet.
 bool belongs_to(const host_list::host& node, const table_rows& table) noexcept {
-  return node.is_present && (node.tag.cluster == table.cluster.id || (node.tag.cluster == 0 && table.views.empty()));
+  return node.is_present && (node.tag.cluster == table.cluster.id ||
+                             (node.tag.cluster == 0 && table.views.empty() && !table.cluster.is_alone));
 }
 
 void register_nodes(const table_rows& table, const host_list& hosts, table_update& update) {
@@ -30,7 +34,9 @@ void register_nodes(const table_rows& table, const host_list& hosts, table_updat
     if (known == table.nodes.end()) {
       update.put_node(id, {node.zone});
     } else if (known->second.zone != node.zone) {
-      update.put_node(id, {node.zone, known->second.is_draining, known->second.version});
+      node_row row = known->second;
+      row.zone = node.zone;
+      update.put_node(id, row);
     }
   }
 }
@@ -72,6 +78,10 @@ table_update plan(const table_rows& table, const host_list& hosts, const setting
                   std::uint64_t time_of_day) {
   table_update update;
   register_nodes(table, hosts, update);
+  // A single node that restarts with a higher `expect` asks for a resize.
+  if (table.cluster.is_alone && !own.begins_alone && table.views.size() >= own.count &&
+      has_replica_at(table.view_of(0), own.id))
+    update.resize(table, own.copies, time_of_day);
   // During a rebuild, the loads of the nodes are not known yet.
   if (!table.sources.empty() && table.views.size() >= own.count) update.replace_sources(table, {});
   if (!update.empty() || !table.sources.empty()) return update;
@@ -94,10 +104,18 @@ table_update plan(const table_rows& table, const host_list& hosts, const setting
   return update;
 }
 
-bool planner::is_in_charge(const host_list& hosts, const step& at) {
-  if (at.settings.has_root) return at.facts.is_root_head;
-  const auto first = std::ranges::find_if(hosts.all(), [](const auto& each) { return each.second.is_present; });
-  return first != hosts.all().end() && first->first == at.settings.id;
+bool planner::is_in_charge(const table_rows& table, const host_list& hosts, const step& at) {
+  const auto needs_planner = [](const auto& each) { return each.second.runs && each.second.tag.needs_planner; };
+  if (at.settings.has_root && std::ranges::none_of(hosts.all(), needs_planner)) return at.facts.is_root_head;
+  bool is_substitute = at.settings.has_root;  // 0.3 never plans in place of another node
+  for (const auto& [id, each] : hosts.all()) {
+    if (!each.is_present) continue;
+    const bool reaches_table =
+        (!each.tag.is_cut_off || mutant(chains_mutation::plans_while_cut_off)) && belongs_to(each, table);
+    if (reaches_table && !(is_substitute && each.is_older)) return id == at.settings.id;
+    is_substitute = true;
+  }
+  return at.facts.is_root_head;
 }
 
 void planner::update(table_copy& copy, const host_list& hosts, bool has_news, step& at) {
@@ -108,6 +126,8 @@ void planner::update(table_copy& copy, const host_list& hosts, bool has_news, st
   const table_rows& table = copy.rows();
   const table_update next =
       table.cluster.id == 0 ? found(copy, hosts, at) : plan(table, hosts, at.settings, at.now(), at.facts.time_of_day);
+  if (next.erases_nodes() && at.now() < erases_at_) return;
+  if (next.erases_nodes()) erases_at_ = at.now() + erasure_interval;
   if (!next.empty()) writing_ = at.write(next.finish(), plan_timeout);
 }
 
@@ -124,7 +144,8 @@ table_update planner::found(const table_copy& copy, const host_list& hosts, step
   }
   std::uint64_t backup = 0;
   for (const auto& [id, each] : hosts.all()) backup = std::max(backup, each.is_present ? each.tag.backup : 0);
-  update.found({random_.next() | 1U, at.settings.count, at.settings.copies, copy.source(), backup});
+  update.found({random_.next() | 1U, at.settings.count, at.settings.copies, copy.source(), backup, 0, 0,
+                at.settings.begins_alone});
   return update;
 }
 

@@ -25,8 +25,8 @@ class planner {
 public:
   explicit planner(detail::random random) noexcept : random_{random} {}
 
-  /// Whether this node plans: the root's head, or else the host with the lowest id.
-  [[nodiscard]] static bool is_in_charge(const host_list& hosts, const step& at);
+  /// Whether this node plans: the root's head, or else the host with the lowest id that reaches the table.
+  [[nodiscard]] static bool is_in_charge(const table_rows& table, const host_list& hosts, const step& at);
   /// `has_news`: the copy or the hosts have changed.
   void update(table_copy& copy, const host_list& hosts, bool has_news, step& at);
   void on_written(request_id request, table_copy& copy, const step& at);
@@ -38,6 +38,7 @@ private:
   request_id writing_ = 0;
   request_id needs_copy_from_ = 1;
   time_point plans_at_ = time_point::min();
+  time_point erases_at_ = time_point::min();
 };
 
 }  // namespace artillery::chains

@@ -24,6 +24,8 @@ constexpr duration head_change_calm = std::chrono::seconds{5};
 constexpr duration admission_time = std::chrono::seconds{3};
 /// A replica reports no event when it has compared its data with the chain.
 constexpr duration comparison_interval = std::chrono::milliseconds{250};
+/// The tail may not know yet that a new learner is wanted.
+constexpr duration unwanted_learner_time = std::chrono::seconds{3};
 
 /// Whether the chain has all its copies at the wanted nodes.
 bool has_arrived(const replication::view& chain, const wanted_row& wanted, const host_list& hosts) {
@@ -76,7 +78,7 @@ void replica_host::inspect(const host_list& hosts, step& at) {
   const std::size_t copies = copies_ == 0 ? at.settings.copies : copies_;
   for (const std::size_t chain : stored_) {
     if (suspended_.contains(chain) || replicas_.contains(chain) || closing_.contains(chain)) continue;
-    if (!inspected_.emplace(chain, copies).second) continue;
+    if (!inspected_.insert(chain).second) continue;
     const std::uint64_t drawn = replication::incarnation_at(at.facts.time_of_day, random_.next());
     read_.erase(chain);
     at.act(action::start_replica{chain, drawn, copies, at_});
@@ -99,10 +101,14 @@ void replica_host::update(table_copy& copy, const host_list& hosts, bool is_leav
   for (auto& [chain, own] : replicas_) {
     const auto found = at.facts.replicas.find(chain);
     if (own.is_erased || found == at.facts.replicas.end() || !found->second.failure.empty()) continue;
-    const situation now{chain, found->second.status, table.wanted_of(chain),
-                        hosts, is_leaving,           table.wanted_of(chain).nodes.size() >= copies_};
-    if (std::exchange(own.epoch, now.here.view.epoch) != own.epoch) own = {own.epoch, at.now(), own.retired_at};
+    const situation now{chain,  found->second.status, table.wanted_of(chain),
+                        hosts,  is_leaving,           table.wanted_of(chain).nodes.size() >= copies_,
+                        copies_};
+    if (std::exchange(own.epoch, now.here.view.epoch) != own.epoch)
+      own = {.epoch = own.epoch, .epoch_since = at.now(), .retired_at = own.retired_at, .copies = own.copies};
     if (own.epoch == 0 || now.wanted.nodes.empty()) continue;
+    if (std::exchange(own.copies, copies_) != copies_ && !mutant(chains_mutation::keeps_former_size))
+      at.act(action::set_copies{chain, copies_});
     const bool serves = now.here.role != replication::role::none && now.here.role != replication::role::learner;
     const bool is_given_up = mutant(chains_mutation::erases_early) && !now.wanted.has(at.settings.id);
     serves && !is_given_up ? tend_replica(own, now, at) : tend_outsider(own, now, copy, at);
@@ -128,8 +134,7 @@ void replica_host::suspend(std::size_t chain, step& at) {
 
 void replica_host::start(std::size_t chain, const table_rows& table, step& at) {
   if (suspended_.contains(chain) || closing_.contains(chain)) return;
-  if (const auto inspected = inspected_.extract(chain)) {
-    if (inspected.mapped() != copies_) return close(chain, at);
+  if (inspected_.erase(chain) != 0) {
     stored_.erase(chain);
     replicas_[chain] = {};
     return;
@@ -167,6 +172,34 @@ void replica_host::tend_replica(hosted& own, const situation& now, step& at) {
   set_retired(own, now.chain, withdraws, at);
   if (withdraws) return change_view(own, now.chain, replication::view_change::withdraw(own.epoch), at);
   if (now.here.tail != replication::tail_state::none) admit_wanted(own, now, at);
+  if (!is_in_place(now.here.view, now.wanted)) drop_obstacles(own, now, at);
+}
+
+/// Drops the members that keep a move from ending. The learner of an abandoned move may never be promoted. A replica
+/// that cannot reach the table can neither withdraw, nor admit a node as the tail.
+void replica_host::drop_obstacles(hosted& own, const situation& now, step& at) {
+  if (at.now() < std::max(own.drops_at, own.epoch_since + unwanted_learner_time)) return;
+  own.drops_at = at.now() + change_timeout;
+  const replication::view& view = now.here.view;
+  const auto drop = [&](const node_id& node) { at.act(action::hint{node, replication::peer_hint::failed, now.chain}); };
+  const auto stays = [&](const node_id& node, bool is_cut_off) {
+    const host_list::host* const host = now.hosts.find(node);
+    return host != nullptr && host->is_present && host->tag.is_cut_off == is_cut_off &&
+           host->access_changed_at + unfit_patience <= at.now();
+  };
+  const bool has_all = now.wants_all_copies && has_arrived(view, now.wanted, now.hosts);
+  for (const replication::member& each : view.learners) {
+    if (has_all && now.here.tail != replication::tail_state::none) drop(each.id.node);
+  }
+  if (!stays(at.settings.id, false) || now.here.is_storage_blocked() ||
+      view.replicas.size() <= at.settings.replicas_min)
+    return;
+  const auto waits = [&](const node_id& each) { return !has_replica_at(view, each) && stays(each, false); };
+  const bool needs_tail = std::ranges::any_of(now.wanted.nodes, waits) && !mutant(chains_mutation::keeps_cut_off_tail);
+  for (const replication::member& each : view.replicas) {
+    const bool is_obstacle = has_all ? !now.wanted.has(each.id.node) : needs_tail && each == view.replicas.back();
+    if (is_obstacle && stays(each.id.node, true)) return drop(each.id.node);
+  }
 }
 
 /// A chain admits nodes by itself only while it lacks copies.
@@ -175,7 +208,7 @@ void replica_host::admit_wanted(hosted& own, const situation& now, step& at) {
   const auto is_missing = [&](const node_id& each) {
     return now.wanted.has(each) && !lists(view, each) && now.hosts.is_present(each);
   };
-  if (view.replicas.size() + view.learners.size() < now.wanted.nodes.size() ||
+  if (view.replicas.size() + view.learners.size() < std::min(now.wanted.nodes.size(), now.copies) ||
       std::ranges::none_of(now.wanted.nodes, is_missing))
     return;
   at.wake_after(move_interval);

@@ -49,6 +49,8 @@ private:
     time_point changes_at = time_point::min();
     bool is_erased = false;
     holder_check holders{};
+    std::size_t copies = 0;  // of the last `action::set_copies`
+    time_point drops_at = time_point::min();
   };
   /// One chain, as this node sees it.
   struct situation {
@@ -58,6 +60,7 @@ private:
     const host_list& hosts;
     bool is_leaving = false;
     bool wants_all_copies = true;
+    std::size_t copies = 0;
   };
 
   [[nodiscard]] bool prepare(const host_list& hosts, step& at);
@@ -66,6 +69,7 @@ private:
   [[nodiscard]] static bool should_withdraw(const hosted& own, const situation& now, step& at);
   static void tend_replica(hosted& own, const situation& now, step& at);
   static void tend_outsider(hosted& own, const situation& now, table_copy& copy, step& at);
+  static void drop_obstacles(hosted& own, const situation& now, step& at);
   static void admit_wanted(hosted& own, const situation& now, step& at);
   static void set_retired(hosted& own, std::size_t chain, bool retires, step& at);
   static void change_view(hosted& own, std::size_t chain, const replication::view_change& what, step& at);
@@ -75,9 +79,8 @@ private:
   detail::random random_;
   std::map<std::size_t, hosted> replicas_;
   endpoint at_;
-  std::size_t copies_ = 0;  // of the table; 0: not known
-  // Stored chains with a replica, and the number of copies that it was started with.
-  std::map<std::size_t, std::size_t> inspected_;
+  std::size_t copies_ = 0;           // of the table; 0: not known
+  std::set<std::size_t> inspected_;  // stored chains with a replica
   std::set<std::size_t> closing_;
   std::set<std::size_t> read_;
 };

@@ -59,6 +59,7 @@ bytes encode_inventory(const inventory& own) {
     out.put_varint(chain).put(static_cast<std::uint8_t>(copy.is_read)).put(static_cast<std::uint8_t>(copy.has_failed));
     out.put_varint(copy.last.epoch).put_varint(copy.last.seq).put_varint(copy.epoch);
   }
+  out.put(own.size.resized_at).put(static_cast<std::uint8_t>(own.size.copies));
   return bytes::copy(encoded);
 }
 
@@ -74,6 +75,8 @@ std::optional<inventory> decode_inventory(bytes_view in) {
     found.copies[chain] = {
         body.take<bool>(), body.take<bool>(), {body.take_varint(), body.take_varint()}, body.take_varint()};
   }
+  found.size = {body.take<std::uint64_t>(), body.take<std::uint8_t>()};
+  if (found.size.copies > replication::view_replicas_max) body.fail();
   return body.failed() ? std::nullopt : std::optional{std::move(found)};
 }
 

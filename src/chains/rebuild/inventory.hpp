@@ -40,6 +40,7 @@ struct inventory {
   bool has_divided_root = false;
   std::uint64_t rank = 0;  ///< of a confirmed rebuild that runs at the node; 0: none. The highest one continues
   std::map<std::size_t, stored_copy> copies{};  ///< by chain
+  copy_count size{};
 };
 
 /// The epoch counts first: a head that was dropped may have many records that were never committed.

@@ -49,11 +49,19 @@ cluster_row rebuilt_cluster(const census& found, const table_rows& former, std::
   // An even step keeps the identity odd, and so other than 0. `is_rebuilt_from` allows 2,048 of the largest steps.
   constexpr std::uint64_t steps = std::uint64_t{1} << 20U;
   const std::uint64_t id = found.newest_identity() + 2 * (1 + drawn % steps);
-  std::size_t copies = former.cluster.id != 0 ? former.cluster.copies : at.settings.copies;
-  if (found.table && found.table->cluster.id != 0) copies = found.table->cluster.copies;
+  copy_count size = std::max(former.cluster.size(), found.table ? found.table->cluster.size() : copy_count{});
+  for (const auto& each : found.nodes) size = std::max(size, each.second.size);
+  if (size.copies == 0 || mutant(chains_mutation::rebuilds_former_size)) size.copies = at.settings.copies;
   std::uint64_t floor = replication::timed_epoch(at.facts.time_of_day, highest, drawn);
   if (mutant(chains_mutation::rebuilds_low_epochs)) floor = replication::timed_epoch(0, 0, drawn);
-  return {id, at.settings.count, copies, found.source, id, floor};
+  return {id,
+          at.settings.count,
+          size.copies,
+          found.source,
+          id,
+          floor,
+          size.resized_at,
+          at.settings.begins_alone && size == copy_count{0, 1}};
 }
 
 void warn_of_nodes(const census& found, const table_rows& former, const host_list& hosts, rebuild_report& into) {

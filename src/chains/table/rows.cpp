@@ -46,6 +46,10 @@ cluster_row take_cluster(detail::reader& in) {
   row.source = in.take<std::uint64_t>();
   row.backup = in.take<std::uint64_t>();
   if (in.left() != 0) row.epoch_floor = in.take<std::uint64_t>();
+  if (in.left() != 0) {
+    row.resized_at = in.take<std::uint64_t>();
+    row.is_alone = in.take<bool>();
+  }
   if (row.id == 0 || row.count == 0 || row.copies == 0 || row.copies > replication::view_replicas_max) in.fail();
   return row;
 }
@@ -66,6 +70,24 @@ std::vector<chain_source> take_sources(detail::reader& in) {
   std::vector<chain_source> all(in.take_count(replication::chains_max, 3));
   for (chain_source& each : all) each = {take_nodes(in), {in.take_varint(), in.take_varint()}};
   return all;
+}
+
+/// The row of 0.3 ends after the zone.
+node_row take_node(detail::reader& in, const replication::version& version) {
+  node_row row{.is_draining = in.take<bool>(), .version = version};
+  row.zone = as_text(in.take_sized(zone_size_max));
+  if (in.left() == 0) return row;
+  row.replicas_min = in.take<std::uint8_t>();
+  if (in.take<bool>()) row.free_bytes = in.take_varint();
+  for (std::size_t left = in.take_count(replication::chains_max, 3); left != 0; --left) {
+    const std::size_t chain = in.take<std::uint16_t>();
+    row.data_bytes[chain] = in.take_varint();
+  }
+  for (std::size_t left = in.take_count(replication::chains_max, 3); left != 0; --left) {
+    const std::size_t chain = in.take<std::uint16_t>();
+    row.stalls[chain] = stall_cause{in.take<std::uint8_t>()};
+  }
+  return row;
 }
 
 /// Returns false if the row is malformed. Later releases may append fields, except to a view.
@@ -89,8 +111,7 @@ bool decode_row(const table_row& row, table_rows& into) {
   } else if (row.key.starts_with(node_prefix)) {
     const auto id = parse_node_id(std::string_view{row.key}.substr(node_prefix.size()));
     if (!id) return false;
-    const bool is_draining = in.take<bool>();
-    into.nodes[*id] = {std::string{as_text(in.take_sized(zone_size_max))}, is_draining, row.version};
+    into.nodes[*id] = take_node(in, row.version);
   } else {
     return true;
   }
@@ -173,8 +194,18 @@ void table_update::found(const cluster_row& row, const replication::version& bef
   change(std::string{cluster_key}, before, encode_row([&](detail::writer& out, auto&) {
            out.put(row.id).put(static_cast<std::uint16_t>(row.count)).put(static_cast<std::uint8_t>(row.copies));
            out.put(row.source).put(row.backup);
-           if (row.is_rebuilt()) out.put(row.epoch_floor);
+           const bool has_size = row.resized_at != 0 || row.is_alone;
+           if (row.is_rebuilt() || has_size) out.put(row.epoch_floor);
+           if (has_size) out.put(row.resized_at).put(static_cast<std::uint8_t>(row.is_alone));
          }));
+}
+
+void table_update::resize(const table_rows& before, std::size_t copies, std::uint64_t time_of_day) {
+  cluster_row next = before.cluster;
+  next.copies = copies;
+  next.resized_at = std::max(next.resized_at + 1, time_of_day);
+  next.is_alone = false;
+  found(next, before.version_of(cluster_key));
 }
 
 void table_update::replace_sources(const table_rows& before, const std::vector<chain_source>& next) {
@@ -207,15 +238,24 @@ void table_update::replace_wanted(std::size_t chain, const wanted_row& before, c
 }
 
 void table_update::put_node(const node_id& node, const node_row& row) {
-  change(std::string{node_prefix} + to_string(node), row.version, encode_row([&](detail::writer& out, auto&) {
-           out.put(static_cast<std::uint8_t>(row.is_draining)).put_sized(row.zone);
-         }));
+  change(
+      std::string{node_prefix} + to_string(node), row.version, encode_row([&](detail::writer& out, auto&) {
+        out.put(static_cast<std::uint8_t>(row.is_draining)).put_sized(row.zone);
+        out.put(static_cast<std::uint8_t>(row.replicas_min)).put(static_cast<std::uint8_t>(row.free_bytes.has_value()));
+        if (row.free_bytes) out.put_varint(*row.free_bytes);
+        out.put_varint(row.data_bytes.size());
+        for (const auto& [chain, size] : row.data_bytes) out.put(static_cast<std::uint16_t>(chain)).put_varint(size);
+        out.put_varint(row.stalls.size());
+        for (const auto& [chain, cause] : row.stalls)
+          out.put(static_cast<std::uint16_t>(chain)).put(static_cast<std::uint8_t>(cause));
+      }));
 }
 
 void table_update::erase_node(const node_id& node, const node_row& row) {
   change(std::string{node_prefix} + to_string(node), row.version, std::nullopt);
   write_.changes.push_back({stamp_key(node), std::nullopt});
   write_.changes.push_back({notice_key(node), std::nullopt});
+  erases_nodes_ = true;
 }
 
 bool table_update::is_full() const noexcept {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <compare>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -16,7 +17,15 @@
 
 namespace artillery::chains {
 
-/// Written at the founding, and by each rebuild.
+/// The number of copies of each chain, as a node last read it. A rebuild continues with the latest one.
+struct copy_count {
+  std::uint64_t resized_at = 0;  ///< see `cluster_row`
+  std::size_t copies = 0;        ///< 0: not known
+
+  friend auto operator<=>(const copy_count&, const copy_count&) = default;
+};
+
+/// Written at the founding, and by each resize and rebuild.
 struct cluster_row {
   std::uint64_t id = 0;  ///< 0: the row is absent
   std::size_t count = 0;
@@ -26,7 +35,10 @@ struct cluster_row {
   /// Set by a rebuild: views with lower epochs are left from the lost table, and count as absent. `backup` is then set,
   /// too, so that no planner of any release begins empty chains.
   std::uint64_t epoch_floor = 0;
+  std::uint64_t resized_at = 0;  ///< microseconds since 1970, but higher with each resize; 0: never resized
+  bool is_alone = false;         ///< bootstrapped with `settings::begins_alone`, and not resized since
 
+  [[nodiscard]] copy_count size() const noexcept { return {resized_at, copies}; }
   [[nodiscard]] bool is_rebuilt() const noexcept { return epoch_floor != 0; }
 };
 
@@ -48,10 +60,20 @@ struct wanted_row {
   [[nodiscard]] bool has(const node_id& node) const noexcept;
 };
 
+/// Why a node makes no progress towards a replica, as the chain's tail observes it.
+enum class stall_cause : std::uint8_t { no_request, unreachable, copy_stopped, not_caught_up };
+
 struct node_row {
   std::string zone{};
   bool is_draining = false;
   replication::version version{};
+
+  // The node itself writes these: see `own_row`.
+  std::size_t replicas_min = 1;
+  std::optional<std::uint64_t> free_bytes{};          ///< not set: it stores no objects, or has not reported yet
+  std::map<std::size_t, std::uint64_t> data_bytes{};  ///< of its replicas, by chain
+
+  std::map<std::size_t, stall_cause> stalls{};  ///< by chain: see `move_watch`
 };
 
 /// Identifies one write of a row. A table that went back in time may use a version again.
@@ -97,6 +119,7 @@ inline constexpr std::string_view changed_key = "changed";
 class table_update {
 public:
   void found(const cluster_row& row, const replication::version& before = {});
+  void resize(const table_rows& before, std::size_t copies, std::uint64_t time_of_day);
   /// Erases the row if there are no sources.
   void replace_sources(const table_rows& before, const std::vector<chain_source>& next);
   void mark_replaced(std::uint64_t cluster) { touched_.insert(replaced_key(cluster)); }
@@ -108,6 +131,7 @@ public:
   void erase_node(const node_id& node, const node_row& row);
 
   [[nodiscard]] bool empty() const noexcept { return write_.changes.empty(); }
+  [[nodiscard]] bool erases_nodes() const noexcept { return erases_nodes_; }
   /// Whether the rows of one more chain or node might exceed the limits of a write.
   [[nodiscard]] bool is_full() const noexcept;
   [[nodiscard]] table_write finish() const;
@@ -117,6 +141,7 @@ private:
 
   table_write write_;
   std::set<std::string> touched_;  // keys of rows without a value
+  bool erases_nodes_ = false;
 };
 
 [[nodiscard]] bool has_replica_at(const replication::view& chain, const node_id& node) noexcept;

@@ -89,6 +89,7 @@ constexpr std::array<finding_kind, detail::finding_codes> kinds{{
     {address_doubtful, warning, field::address, "Set `advertise` to an address that they reach"},
     {maps_incomplete, warning, field::warnings, "Raise `maps_bytes_max` (artillery agent --state-memory-max)"},
     {zone_holds_majority, warning, field::warnings, "Start nodes in at least three zones"},
+    {move_stalled, warning, field::warnings, "Check the ports, the disk and the status of that node"},
 }};
 static_assert(std::ranges::is_sorted(kinds, {}, &finding_kind::code));
 static_assert(kinds.size() == detail::end_of_enumerators<finding_code>());

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 #include <system_error>
+#include <vector>
 
 #include "artillery/node.hpp"
 #include "net/strand.hpp"
@@ -64,6 +65,8 @@ public:
   /// Returns this node's replica of a chain; null if it has none.
   [[nodiscard]] virtual std::shared_ptr<replication::replica> replica_of(std::size_t index) const = 0;
   [[nodiscard]] virtual data_chains_health health() const = 0;
+  /// See `node_facts::drained`. `node_parts::set_tag` is called after each change.
+  [[nodiscard]] virtual std::vector<node_id> drained() const = 0;
   virtual void visit_metrics(const metric_sink& visit) const = 0;
 
 protected:

@@ -391,7 +391,7 @@ void learner_feeds::describe(replica_status& into, const ledger& data) const {
     const std::uint64_t lag = feed.is_fed() ? data.log().last_seq() - feed.position : 0;
     const bool is_reached = std::count(unreachable_.begin(), unreachable_.end(), feed.id.node) == 0;
     into.learners.push_back({feed.id, feed.stream != 0, feed.is_fed(), lag, feed.copied(), is_reached,
-                             feed.progress.remaining(), feed.throttle.limit().has_value()});
+                             feed.progress.remaining(), feed.throttle.limit().has_value(), feed.objects_sent});
     if (feed.state != learner_feed::phase::from_disk) continue;
     into.learners.back().has_checkpoint = true;
     into.learners.back().copied = 100;

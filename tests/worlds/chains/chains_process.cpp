@@ -15,7 +15,9 @@ chains::core core_of(const chains::config& all, const machine& on, detail::rando
   chains::settings own = chains::settings_of(all, on.config);
   own.id = on.directory.id;
   own.has_root = on.config.chains.has_root;
+  own.begins_alone = own.begins_alone && own.has_root;
   chains::stored_layout stored{on.directory.cluster};
+  stored.size = {on.directory.copies.first, on.directory.copies.second};
   for (const auto& each : on.directory.chains) stored.chains.insert(each.first);
   return {own, std::move(stored), random};
 }
@@ -91,6 +93,7 @@ void chains_process::update_soon() {
 chains::facts chains_process::facts() const {
   chains::facts known{modules_.now(), modules_.time_of_day()};
   known.root = machine_.process->root();
+  if (machine_.config.store_objects) known.free_bytes = std::uint64_t{1} << 30U;
   if (machine_.config.expect != 0) known.port = machine_.at(machine::port::chains).port();
   if (const replica_program* root = modules_.replica()) {
     const replication::view& view = root->core().in_force();
@@ -167,8 +170,9 @@ void chains_process::perform(const chains::action::answer_replica& what) {
 }
 
 void chains_process::perform(const chains::action::store_cluster& what) {
-  modules_.schedule(site_.world.now() + std::chrono::milliseconds{5}, [this, id = what.id] {
-    machine_.directory.cluster = id;
+  modules_.schedule(site_.world.now() + std::chrono::milliseconds{5}, [this, what] {
+    machine_.directory.cluster = what.id;
+    machine_.directory.copies = {what.size.resized_at, what.size.copies};
     core_.on_cluster_stored({}, modules_.now());
     update_soon();
   });
@@ -200,6 +204,11 @@ void chains_process::perform(const chains::action::revive_root& /*what*/) {
   machine_.process->revive_root();
 }
 
+void chains_process::perform(const chains::action::set_copies& what) {
+  chains_[what.chain].with_replica(
+      [what](replication::core& own, const auto&) { own.set_replicas_wanted(what.copies); });
+}
+
 void chains_process::perform(const chains::action::retire& what) {
   chains_[what.chain].with_replica(
       [what, at = machine_.at(machine::port::chains)](replication::core& own, const auto&) {
@@ -216,8 +225,9 @@ void chains_process::perform(const chains::action::change_view& what) {
 }
 
 void chains_process::perform(const chains::action::hint& what) {
-  for (chain_modules& each : chains_)
-    each.with_replica([what](replication::core& own, const auto& step) { own.hint(what.about, what.what, step); });
+  const auto hint = [what](replication::core& own, const auto& step) { own.hint(what.about, what.what, step); };
+  if (what.chain) return chains_[*what.chain].with_replica(hint);
+  for (chain_modules& each : chains_) each.with_replica(hint);
 }
 
 void chains_process::perform(const chains::action::move_replicas& what) {

@@ -34,6 +34,7 @@ public:
   void on_member(const membership::event& what) override;
   void leave(std::function<void()> done) override;
   [[nodiscard]] detail::data_chains_health health() const override { return core_.health(modules_.now()); }
+  [[nodiscard]] std::vector<node_id> drained() const override { return core_.drained(); }
   [[nodiscard]] const replica_program* replica(std::size_t chain) const override { return chains_[chain].replica(); }
   [[nodiscard]] time_point started_at(std::size_t chain) const override { return chains_[chain].started_at(); }
   void read_own_replica(std::size_t chain, const bytes& key, time_point deadline, answer_handler done) override {
@@ -71,6 +72,7 @@ private:
   void perform(const chains::action::halt& what);
   void perform(const chains::action::resume& /*what*/) { has_halted_ = false; }
   void perform(const chains::action::revive_root& what);
+  void perform(const chains::action::set_copies& what);
   void perform(const chains::action::retire& what);
   void perform(const chains::action::change_view& what);
   void perform(const chains::action::hint& what);

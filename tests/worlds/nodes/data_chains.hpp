@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <vector>
 
 #include "worlds/nodes/simulated_modules.hpp"
 
@@ -16,6 +17,7 @@ public:
   /// `done` follows if the node may leave.
   virtual void leave(std::function<void()> done) = 0;
   [[nodiscard]] virtual detail::data_chains_health health() const = 0;
+  [[nodiscard]] virtual std::vector<node_id> drained() const = 0;
   /// Null unless it runs.
   [[nodiscard]] virtual const replica_program* replica(std::size_t chain) const = 0;
   /// `time_point::max()` unless the replica runs.

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "artillery/node/types.hpp"
@@ -37,6 +38,7 @@ struct simulated_directory {
   bool has_damaged_log = false;                  ///< a folder `chain/damaged-…`
   log_directory entries;                         ///< of the replicated log and its state machine
   std::uint64_t cluster = 0;                     ///< the file `chains/layout`
+  std::pair<std::uint64_t, std::size_t> copies;  ///< the `copy_count` in that file
   std::map<std::size_t, replica_folder> chains;
   /// Logs of replicas that have moved away. Only the data that they had saved beside the log still exists.
   std::multimap<std::size_t, std::shared_ptr<const replica_disk>> erased;

@@ -69,6 +69,7 @@ health_report node_process::health() const {
 detail::node_facts node_process::facts_with_health() const {
   detail::node_facts known = modules_.facts();
   if (log_) known.log = log_->core().status();
+  if (chains_ != nullptr) known.drained = chains_->drained();
   if (chains_ != nullptr) known.chains = chains_->health();
   // The real driver adds this remark.
   if (modules_.replica() != nullptr && modules_.replica()->core().lacks_space())
@@ -89,7 +90,9 @@ void node_process::update_soon() {
 void node_process::update() {
   if (has_stopped_) return;
   detail::node_output output;
-  core_.update(core_.examines_health() ? facts_with_health() : modules_.facts(), output);
+  detail::node_facts known = core_.examines_health() ? facts_with_health() : modules_.facts();
+  if (chains_ != nullptr) known.drained = chains_->drained();
+  core_.update(std::move(known), output);
   const auto deadline = core_.next_deadline();
   ARTILLERY_INVARIANT(!deadline || *deadline > modules_.now());
   if (deadline && (!timer_ || *deadline < *timer_)) {

@@ -1,0 +1,86 @@
+#include "chains/pending_changes.hpp"
+
+#include <algorithm>
+
+#include "chains/mutant.hpp"
+#include "chains/placement/placement.hpp"
+#include "node/diagnosis/findings.hpp"
+
+namespace artillery::chains {
+
+namespace {
+
+std::string explain_stall(stall_cause cause, const host_list::host& node) {
+  if (node.tag.is_cut_off) return "it cannot reach the table of views";
+  switch (cause) {
+    case stall_cause::no_request: return "its request to join does not arrive at the chain's tail";
+    case stall_cause::unreachable: return "the chain's tail cannot connect to " + to_string(node.reached_at);
+    case stall_cause::not_caught_up: return "it does not catch up with the writes";
+    case stall_cause::copy_stopped: break;
+  }
+  return "its copy stops, or starts over again and again";
+}
+
+}  // namespace
+
+std::string pending_changes(const settings& own, const table_rows& table, const host_list& hosts, time_point now) {
+  if (table.views.size() < own.count) return "the chains are not bootstrapped yet";
+  if (mutant(chains_mutation::settles_early)) return {};
+  const auto must_go = [&](const node_id& each) {
+    const auto row = table.nodes.find(each);
+    return !hosts.is_present(each) || (row != table.nodes.end() && row->second.is_draining);
+  };
+  std::size_t lacking = 0;
+  std::size_t moving = 0;
+  std::size_t heads = 0;
+  for (const auto& [chain, row] : table.views) {
+    const wanted_row& wanted = table.wanted_of(chain);
+    if (row.view.replicas.size() < table.cluster.copies) {
+      ++lacking;
+    } else if (wanted.nodes.size() != table.cluster.copies || !is_in_place(row.view, wanted) ||
+               std::ranges::any_of(wanted.nodes, must_go)) {
+      ++moving;
+    } else if (row.view.replicas.front().id.node != wanted.nodes.front()) {
+      ++heads;
+    }
+  }
+  std::string text;
+  const auto add = [&](std::size_t count, const std::string& what) {
+    if (count != 0)
+      text += (text.empty() ? "" : "; ") + what + ' ' + std::to_string(count) + " of " + std::to_string(own.count) +
+              " chains";
+  };
+  add(lacking, "adding replicas to");
+  add(moving, "moving or dropping replicas of");
+  add(heads, "changing the head of");
+  if (!text.empty()) return text;
+  for (const auto& [id, each] : hosts.all()) {
+    const bool joins = each.tag.cluster == table.cluster.id || (each.tag.cluster == 0 && !table.cluster.is_alone);
+    if (each.is_present && joins && !table.nodes.contains(id)) return "adding the node " + hosts.name_of(id);
+  }
+  return placement{table, hosts, now - own.replace_after, now - unfit_patience}.next_move() ? "balancing the replicas"
+                                                                                            : "";
+}
+
+void examine_stalls(const table_rows& table, const host_list& hosts, std::vector<finding>& into) {
+  const auto mebibytes = [](std::uint64_t size) { return std::to_string(size >> 20U) + " MiB"; };
+  for (const auto& [id, row] : table.nodes) {
+    for (const auto& [chain, cause] : row.stalls) {
+      if (!hosts.is_present(id) || row.is_draining || has_replica_at(table.view_of(chain), id)) continue;
+      const std::uint64_t needed = space_needed(table, chain);
+      const std::uint64_t free = row.free_bytes.value_or(needed);
+      const std::string why =
+          free < needed ? "its disk has " + mebibytes(free) + " free, and the replica needs " + mebibytes(needed)
+                        : explain_stall(cause, hosts.all().at(id));
+      const bool waits = table.wanted_of(chain).has(id);
+      detail::finding_sink{into, {}, chain}.add(
+          finding_code::move_stalled,
+          "the move of chain " + std::to_string(chain) + " to " + hosts.name_of(id) +
+              (waits ? " makes no progress: " : " was abandoned: ") + why,
+          std::string{"Check the ports, the disk and the status of that node"} +
+              (waits ? ", or start another node" : ". It is tried again later, or when it restarts"));
+    }
+  }
+}
+
+}  // namespace artillery::chains
