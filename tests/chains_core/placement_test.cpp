@@ -7,8 +7,11 @@
 #include "artillery/node/types.hpp"
 #include "catch.hpp"
 #include "chains/diagnosis.hpp"
+#include "chains/pending_changes.hpp"
 #include "chains/placement/fitness_watch.hpp"
+#include "chains/placement/move_watch.hpp"
 #include "chains/placement/placement.hpp"
+#include "chains/resize_checks.hpp"
 #include "worlds/chains/ideal_fleet.hpp"
 #include "worlds/chains/placement_rules.hpp"
 
@@ -75,6 +78,121 @@ TEST_CASE("after any additions, drains and losses, the planner rests and its rul
     const auto [least, most] =
         std::ranges::minmax(usable, {}, [&](const node_id& each) { return fleet.replicas_at(each); });
     if (zones == 0) CHECK(fleet.replicas_at(most) <= fleet.replicas_at(least) + 1);
+  }
+}
+
+TEST_CASE("16 chains grow from one node to twelve, and shrink to one", "[chains][placement][resize]") {
+  ideal_fleet fleet{16, 1};
+  const auto pending = [&] { return pending_changes(fleet.settings(), fleet.rows(), fleet.hosts(), fleet.now()); };
+  const node_id first = fleet.add("z0");
+  require_rest(fleet);
+  const std::vector<node_id> others = add_nodes(fleet, 11, 3);
+  for (const std::size_t copies : {3U, 5U, 2U, 1U}) {
+    fleet.resize(copies);
+    CHECK(pending() != "");
+    require_rest(fleet);
+    CHECK(pending() == "");
+  }
+  for (const node_id& each : others) fleet.set_draining(each, true);
+  CHECK(pending() != "");
+  require_rest(fleet);
+  CHECK(fleet.replicas_at(first) == 16);
+}
+
+TEST_CASE("a shrink drops absent nodes first, and keeps the only copy on a disk", "[chains][placement][resize]") {
+  ideal_fleet fleet{1, 3};
+  const std::vector<node_id> all = add_nodes(fleet, 3);
+  require_rest(fleet);
+  const std::size_t durable = GENERATE(0U, 1U, 2U);
+  fleet.change_row(all[durable], [](auto& row) { row.free_bytes = 1U << 30U; });
+  fleet.set_present(all[(durable + 1) % 3], false);
+  fleet.resize(1);
+  require_rest(fleet);
+  CHECK(fleet.replicas_at(all[durable]) == 1);
+}
+
+TEST_CASE("a resize is refused for too few nodes, for replicas_min, and for an older release", "[chains][resize]") {
+  ideal_fleet fleet{4, 3};
+  const std::vector<node_id> all = add_nodes(fleet, 4);
+  require_rest(fleet);
+  artillery::chains::host_list hosts = fleet.hosts();
+  const auto refusal = [&](std::size_t copies) {
+    return check_resize(copies, fleet.settings(), fleet.rows(), hosts).reason;
+  };
+  CHECK(refusal(4) == "");
+  fleet.set_draining(all[0], true);
+  CHECK_THAT(refusal(4), Contains("need 4, and 3 are present"));
+  fleet.change_row(all[1], [](auto& row) { row.replicas_min = 2; });
+  CHECK_THAT(refusal(1), Contains("`replicas_min` is 2"));
+  auto members = fleet.members();
+  members[2].tags["chains"] = "4 7001 1 1";
+  hosts.update(members, 4, fleet.now());
+  CHECK_THAT(refusal(2), Contains("cannot resize: n3"));
+}
+
+TEST_CASE("a node gets only as many replicas as its disk holds", "[chains][placement]") {
+  constexpr std::uint64_t size = 100U << 20U;
+  ideal_fleet fleet{8, 3};
+  const std::vector<node_id> all = add_nodes(fleet, 3);
+  require_rest(fleet);
+  for (const node_id& each : all) {
+    for (std::size_t chain = 0; chain < 8; ++chain)
+      fleet.change_row(each, [&](auto& row) { row.data_bytes[chain] = size; });
+  }
+  const node_id small = fleet.add();
+  fleet.tick();
+  fleet.change_row(small, [](auto& row) { row.free_bytes = 7 * size / 2; });
+  REQUIRE(fleet.settle());
+  CHECK(fleet.replicas_at(small) == 2);
+
+  const node_id large = fleet.add();
+  fleet.set_present(all[0], false);
+  REQUIRE(fleet.settle());
+  CHECK(fleet.replicas_at(small) == 2);
+  CHECK(fleet.replicas_at(large) >= 6);
+}
+
+TEST_CASE("a stalled move waits until another node can take it", "[chains][placement]") {
+  ideal_fleet fleet{1, 2};
+  add_nodes(fleet, 2);
+  require_rest(fleet);
+  for (const node_id& each : add_nodes(fleet, 2)) {
+    fleet.tick();
+    fleet.change_row(each, [](auto& row) { row.stalls[0] = artillery::chains::stall_cause::unreachable; });
+  }
+  fleet.resize(3);
+  REQUIRE(fleet.settle());
+  CHECK_THAT(advice_of(fleet), Contains("makes no progress: the chain's tail cannot connect to"));
+  fleet.add();
+  require_rest(fleet);
+  CHECK_THAT(advice_of(fleet), Contains("was abandoned") && !Contains("makes no progress"));
+}
+
+TEST_CASE("a slow copy has not stalled, but one that stops or keeps starting over has", "[chains][placement]") {
+  using artillery::chains::stall_cause;
+  artillery::time_point now{};
+  artillery::chains::copy_progress progress{now};
+  artillery::replication::learner_status learner{};
+  const auto stall_within_hour = [&](auto change) {
+    std::optional<stall_cause> cause;
+    for (std::uint64_t second = 0; second < 3600 && !cause; ++second) {
+      change(second);
+      cause = progress.update(&learner, false, now += std::chrono::seconds{1});
+    }
+    return cause;
+  };
+  SECTION("slow") {
+    CHECK_FALSE(stall_within_hour([&](auto second) { learner.objects_sent = second / 20; }));
+    learner.has_checkpoint = true;
+    CHECK_FALSE(stall_within_hour([&](auto second) { learner.lag = 9000 - second; }));
+    CHECK(stall_within_hour([&](auto) { ++learner.lag; }) == stall_cause::not_caught_up);
+  }
+  SECTION("starting over") {
+    CHECK(stall_within_hour([&](auto second) { learner.objects_sent = second % 20; }) == stall_cause::copy_stopped);
+  }
+  SECTION("reading its disk") {
+    CHECK_FALSE(progress.update(nullptr, true, now += std::chrono::minutes{20}));
+    CHECK(progress.update(nullptr, false, now += std::chrono::minutes{1}) == stall_cause::no_request);
   }
 }
 

@@ -160,6 +160,16 @@ const std::map<finding_code, void (*)(chains_host&)> causes_with_many_chains{
      }},
     {table_warning, [](chains_host& at) { at.read_reply.problem = "this release loses writes"; }},
     {settings_differ, [](chains_host& at) { at.settings.copies = 2; }},
+    {move_stalled,
+     [](chains_host& at) {
+       at = chains_host{4};
+       at.facts.replicas.clear();
+       chains::node_row row = chains::decode_rows(at.table.read({}).rows, {}).nodes.at(at.members[1].id);
+       for (std::size_t chain = 0; chain < 4; ++chain) row.stalls[chain] = chains::stall_cause::unreachable;
+       chains::table_update update;
+       update.put_node(at.members[1].id, row);
+       REQUIRE(at.table.write(update.finish()));
+     }},
     {too_few_nodes, [](chains_host& at) { at.fail(2); }},
     {nodes_absent,
      [](chains_host& at) {

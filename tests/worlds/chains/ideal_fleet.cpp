@@ -46,8 +46,19 @@ void ideal_fleet::set_fitness(const node_id& node, chains::host_fitness fitness)
 }
 
 void ideal_fleet::set_draining(const node_id& node, bool is_draining) {
+  change_row(node, [is_draining](chains::node_row& row) { row.is_draining = is_draining; });
+}
+
+void ideal_fleet::resize(std::size_t copies) {
+  chains::table_update update;
+  update.resize(rows_, copies, 0);
+  write(update);
+  read_table();
+}
+
+void ideal_fleet::change_row(const node_id& node, const std::function<void(chains::node_row&)>& change) {
   chains::node_row row = rows_.nodes.at(node);
-  row.is_draining = is_draining;
+  change(row);
   chains::table_update update;
   update.put_node(node, row);
   write(update);
@@ -103,7 +114,8 @@ std::optional<replication::view> ideal_fleet::next_view(std::size_t chain) {
   if (!view.learners.empty())
     return copied_at_[chain] <= now_ ? with_tail(view, view.learners.front().id, true) : std::nullopt;
   for (const node_id& each : wanted.nodes) {
-    if (chains::has_replica_at(view, each) || !hosts_.is_present(each)) continue;
+    if (chains::has_replica_at(view, each) || !hosts_.is_present(each) || rows_.nodes.at(each).stalls.contains(chain))
+      continue;
     copied_at_[chain] = now_ + std::chrono::seconds{1};
     return with_learner(view, {{each, view.epoch}, hosts_.find(each)->at}, true);
   }

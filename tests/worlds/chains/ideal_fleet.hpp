@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -30,6 +31,9 @@ public:
   void set_fitness(const node_id& node, chains::host_fitness fitness);
   /// The planner must have registered the node.
   void set_draining(const node_id& node, bool is_draining);
+  /// Likewise. A node with a stall does not join that chain.
+  void change_row(const node_id& node, const std::function<void(chains::node_row&)>& change);
+  void resize(std::size_t copies);
 
   void tick();
   /// Whether nothing has changed for so long that nothing will.
