@@ -19,6 +19,7 @@
 #include "artillery/metrics.hpp"
 #include "artillery/node.hpp"
 #include "artillery/node/backup.hpp"
+#include "artillery/node/directory.hpp"
 #include "artillery/node_id.hpp"
 #include "artillery/replication.hpp"
 #include "artillery/replication/backup.hpp"

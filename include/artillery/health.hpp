@@ -90,7 +90,7 @@ enum class finding_code : std::uint8_t {
   data_damaged,
   /// The directory was used before, but has no objects.
   data_missing,
-  /// This node has `expect` 1, and another member has a chain, too. They share no objects, so both get the same lock.
+  /// This node has a private chain, and another member has a chain. They share no objects, so both get the same lock.
   private_chain,
   /// A state machine has thrown or diverged, or its log has ended.
   state_machine_failed,

@@ -477,8 +477,8 @@ public:
   /// asks the voters for about three seconds.
   /// Signature: void(std::error_code, forced_chain).
   /// Errors, after which nothing has changed: errc::has_quorum (a majority of the voters answers, so the chain can
-  /// recover by itself or with `async_change_chain`); errc::not_serving (this node is not a replica of a chain with
-  /// `node_config::expect` of 2 or more); errc::stale_epoch (a voter knows a later view without this node, whose copy
+  /// recover by itself or with `async_change_chain`); errc::not_serving (this node is not a replica of
+  /// a shared chain); errc::stale_epoch (a voter knows a later view without this node, whose copy
   /// may therefore be outdated); errc::machine_failed (its copy of the replicated log is not complete);
   /// errc::unknown_key (see `force_options`); errc::genesis_mismatch, errc::busy, errc::would_overflow,
   /// errc::already_running, errc::not_running, errc::invalid_argument and system errors of the disk, as described for

@@ -9,13 +9,14 @@ set(core_sources chain_lives.cpp chain_tags.cpp core.cpp keys_tag.cpp module_con
   size_record.cpp diagnosis/pending_changes.cpp procedures/resize_checks.cpp procedures/resize_procedure.cpp
   procedures/shrink_procedure.cpp procedures/size_census.cpp procedures/size_keeper.cpp procedures/staying_replicas.cpp
   procedures/chain_answers.cpp procedures/chain_bootstrap.cpp procedures/chain_conflicts.cpp procedures/replica_table.cpp
+  procedures/private_register.cpp
   procedures/chain_contact.cpp procedures/copy_answers.cpp procedures/departure.cpp procedures/force_procedure.cpp
   procedures/formation.cpp procedures/key_changes.cpp procedures/key_monitor.cpp procedures/leave_procedure.cpp
   procedures/loss_recovery.cpp procedures/replace_procedure.cpp procedures/route_keeper.cpp procedures/stop_check.cpp
   procedures/original_probe.cpp procedures/root_recovery.cpp)
 set(io_sources io/action_runner.cpp io/calls.cpp io/feed_hints.cpp io/node.cpp io/node_directory.cpp
   io/resize_calls.cpp io/node_driver.cpp io/node_life.cpp io/node_modules.cpp io/offline_backup.cpp io/part_configs.cpp io/replicated_log.cpp
-  io/restore_backup.cpp io/restored_data.cpp io/clone_guard.cpp io/seeds.cpp io/start_check.cpp)
+  io/directory_layout.cpp io/restore_backup.cpp io/restored_data.cpp io/clone_guard.cpp io/seeds.cpp io/start_check.cpp)
 artillery_library(node SOURCES ${core_sources} ${io_sources} LINKS base net discovery membership replication)
 set_source_files_properties(${core_sources} PROPERTIES UNITY_GROUP core)
 set_source_files_properties(${io_sources} PROPERTIES UNITY_GROUP io)

@@ -176,6 +176,11 @@ const std::vector<replication::member>& needed_nodes(const replication::view& ch
   return chain.voters.empty() ? chain.replicas : chain.voters;
 }
 
+bool has_one_node(const replication::view& chain) noexcept {
+  const std::vector<replication::member>& needed = needed_nodes(chain);
+  return chain.replicas.size() == 1 && needed.size() == 1 && lists_node(chain.replicas, needed.front().id.node);
+}
+
 bool lists_node(const std::vector<replication::member>& members, const node_id& who) noexcept {
   return std::any_of(members.begin(), members.end(), [&who](const auto& one) { return one.id.node == who; });
 }

@@ -116,6 +116,8 @@ struct lost_copies {
 
 /// Returns the nodes that the chain needs to continue. A chain without voters never changes, and needs its replicas.
 [[nodiscard]] const std::vector<replication::member>& needed_nodes(const replication::view& chain) noexcept;
+/// Whether the only replica is also the only node that the chain needs.
+[[nodiscard]] bool has_one_node(const replication::view& chain) noexcept;
 [[nodiscard]] bool lists_node(const std::vector<replication::member>& members, const node_id& who) noexcept;
 
 /// Returns whether a majority of the chain's voters are members with their votes. Of a chain without voters, the

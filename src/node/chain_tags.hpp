@@ -21,7 +21,7 @@ namespace artillery::detail {
 struct replica_tag {
   endpoint at;                    ///< address of its replica
   std::uint64_t incarnation = 0;  ///< chosen at each start; identifies one run of a node, also in lists
-  std::size_t expect = 0;         ///< number of nodes that it expects in the chain
+  std::size_t expect = 0;         ///< number of nodes that it expects in the chain; 1: its chain is private
   std::uint16_t voter_port = 0;   ///< UDP port of its voter, at the same address; 0 if it expects no others
   bool uses_leases = true;        ///< in a chain that it founds
   bool keeps_vote = true;         ///< false: its vote is lost when it stops, since it has no directory

@@ -35,7 +35,7 @@ node_core::node_core(node_settings settings, membership::tag_map tags, const joi
                      const node_facts& facts, random draws)
     : settings_{std::move(settings)},
       formation_{formation_at_start(settings_, facts, joined)},
-      contact_{draws},
+      private_{draws, facts.now},
       force_{facts.now},
       root_{facts.now},
       size_{facts.stored_size},
@@ -72,7 +72,7 @@ bool node_core::on_event(const membership::event& what, time_point now, node_out
 }
 
 void node_core::on_message(const membership::message& said, time_point now, node_output& out) {
-  if (said.topic == vote_topic && settings_.has_register()) {
+  if (said.topic == vote_topic && settings_.has_replica() && !formation_.bootstrap().is_private()) {
     out.actions.emplace_back(action::pass_vote{said.origin, said.payload});
     if (routes_.on_relayed_vote(said.origin, now)) needs_update_ = true;
   }
@@ -106,6 +106,7 @@ void node_core::on_reply(node_reply reply) {
   needs_update_ = true;
   switch (reply.of.to) {
     case ticket::owner::formation: return formation_.on_reply(reply);
+    case ticket::owner::sharing: return private_.on_reply(reply);
     case ticket::owner::contact: return contact_.on_reply(reply);
     case ticket::owner::recovery: return recovery_.on_reply(std::move(reply));
     case ticket::owner::leave: return leave_.on_reply(reply);
@@ -194,7 +195,7 @@ void node_core::update(node_facts facts, node_output& out) {
       !settings_.stores_objects && step.facts.replica.view.storage != replication::storage_mode::memory;
   if (const auto moved = routes_.update(step)) formation_.move(*moved);
   keys_.update(step);
-  if (settings_.chains != 0 && settings_.has_register()) recover_root(step);
+  if (settings_.chains != 0 && settings_.has_replica() && !step.facts.is_private) recover_root(step);
   if (settings_.has_own_chain && !root_.is_leaving()) update_chain(step);
   size_.update(step, formation_.bootstrap().chain().value_or(0));
   shrink_.update(step);
@@ -241,6 +242,9 @@ void node_core::update_chain(node_step& step) {
   }
   if (contact_.has_passed_on_voters()) formation_.knows_voters();
   formation_.update(step);
+  if (step.genesis != 0 && step.genesis == formation_.bootstrap().private_name())
+    size_.pass_on_to(formation_.bootstrap().chain().value_or(0));
+  if (private_.update(step, formation_.bootstrap().knows_shared_chain())) resize_.request(settings_.expect);
   if (contact_.update(step, formation_)) formation_.reached(step);
   contact_.serve(step, formation_);
   recovery_.update(step, formation_.bootstrap().chain().has_value());
@@ -279,7 +283,7 @@ void node_core::answer_queries(node_step& step) {
     }
     // Programs ask without a payload who holds a copy. The other nodes need not answer.
     const bool must_answer = here.last != 0 || asked.payload.text() == copy_answers::question;
-    if (asked.topic == node_config::copy_topic && settings_.has_register() && must_answer)
+    if (asked.topic == node_config::copy_topic && settings_.has_replica() && !step.facts.is_private && must_answer)
       answer = bytes{copy_answers::answer_of(here, asked.payload.text())};
     if (answer) step.act(action::answer_query{std::move(asked), *std::move(answer)});
   }

@@ -18,6 +18,7 @@
 #include "node/procedures/key_monitor.hpp"
 #include "node/procedures/leave_procedure.hpp"
 #include "node/procedures/loss_recovery.hpp"
+#include "node/procedures/private_register.hpp"
 #include "node/procedures/replace_procedure.hpp"
 #include "node/procedures/resize_procedure.hpp"
 #include "node/procedures/root_recovery.hpp"
@@ -93,6 +94,7 @@ private:
 
   node_settings settings_;
   formation formation_;
+  private_register private_;
   chain_contact contact_;
   route_keeper routes_;
   loss_recovery recovery_;

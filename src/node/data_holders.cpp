@@ -108,10 +108,12 @@ void data_holders::observe(const std::vector<membership::member>& members, const
     // A process joins before it publishes its tags.
     if (!data.replica && data.chain.empty() && !data.hosts_chains) continue;
     const auto before = absent.extract(each.id);
-    const duration doubt = data.replica && data.replica->expect == 1 ? remembered_after : duration{};
+    const bool is_lone = data.replica && data.replica->expect == 1;
+    const duration doubt = is_lone ? remembered_after : duration{};
     if (may_hold_data(data) && has_other_settings(each) && holders_.size() < holders_max)
       holders_.emplace(each.id,
-                       holder{before ? before.mapped().remembered_from : now + doubt, describe_holder(each, data)});
+                       holder{before ? before.mapped().remembered_from : now + doubt, describe_holder(each, data),
+                              each.name, is_lone ? std::optional{data.chains} : std::nullopt});
   }
   if (brings_backup || mutant(node_mutation::forgets_absent_data)) return;
   for (auto& [id, each] : absent) {
@@ -120,13 +122,16 @@ void data_holders::observe(const std::vector<membership::member>& members, const
   }
 }
 
-std::string data_holders::explain() const {
+std::string data_holders::explain(std::size_t expect, std::size_t chains) const {
   constexpr std::size_t named_max = 3;
   if (holders_.empty()) return {};
   std::vector<std::string> names;
   for (const auto& [id, each] : holders_) {
     if (names.size() < named_max) names.push_back(each.description + (each.is_present ? "" : " (absent now)"));
   }
+  const holder& first = holders_.begin()->second;
+  if (expect != 0 && holders_.size() == 1 && first.private_chains == chains)
+    return explain_lone_holder(names.front(), first.name, expect);
   if (holders_.size() > named_max) names.emplace_back("others");
   return explain_data_holders(listed(names));
 }

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -31,13 +32,16 @@ public:
                time_point now);
 
   [[nodiscard]] bool empty() const noexcept { return holders_.empty(); }
-  /// Returns why no chain is founded, and what to do. Empty if there are no holders.
-  [[nodiscard]] std::string explain() const;
+  /// Returns why no chain is founded, and what to do. Empty if there are no holders. With `expect`, it advises a resize
+  /// of a lone holder that has this number of `chains`.
+  [[nodiscard]] std::string explain(std::size_t expect = 0, std::size_t chains = 0) const;
 
 private:
   struct holder {
     time_point remembered_from;
     std::string description{};
+    std::string name{};
+    std::optional<std::size_t> private_chains{};  ///< its number of chains, if it is a lone node
     bool is_present = true;
   };
 

@@ -16,7 +16,7 @@ enum class node_mutation : std::uint8_t {
   founds_beside_data,       ///< nodes found an empty chain while a member with other settings holds data
   forgets_absent_data,      ///< they do so while that member restarts
   leaves_with_last_copy,    ///< a node leaves without checking what the others hold
-  ignores_other_folder,     ///< a node starts with an `expect` that hides the data in its directory
+  ignores_other_folder,     ///< a lone node with data acts like a new node if `expect` is above 1
   client_leaves_lone_node,  ///< a client changes from a lone node to a shared chain that runs beside it
   refuses_older_copy,       ///< no chain can be forced with a copy that a later view has dropped
   withdraws_before_votes,   ///< a shrinking chain drops replicas that still vote

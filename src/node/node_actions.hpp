@@ -23,6 +23,7 @@ using call_id = std::uint64_t;
 struct ticket {
   enum class owner : std::uint8_t {
     formation,
+    sharing,
     contact,
     recovery,
     leave,
@@ -49,6 +50,7 @@ struct node_reply {
   replication::view view{};                                ///< from the register
   std::string path{};                                      ///< of the former vote, after a force
   std::vector<std::pair<node_id, std::string>> answers{};  ///< of the members that answered a query
+  std::string problem{};                                   ///< why the register was not shared
 };
 
 namespace action {
@@ -99,10 +101,6 @@ struct hint {
 };
 struct retire {};
 struct cancel_retire {};
-struct adopt_view {
-  ticket reply;
-  replication::view alone;
-};
 struct change_view {
   replication::view_change what;
   duration timeout;
@@ -118,6 +116,15 @@ struct found_register {
   std::vector<replication::voter_address> voters;
   replication::view first;
   std::uint64_t time_of_day;  ///< the same at all founders
+};
+/// Founds a register in memory, which no other process can reach.
+struct found_private_register {
+  replication::view first;
+};
+/// Stores the vote of that register, and opens its port. `node_facts::is_private` is false before a reply without a
+/// `problem`.
+struct share_register {
+  ticket reply;
 };
 /// Uses the register of these voters from now on. With `is_other_chain`, the replica forgets its view.
 struct use_voters {
@@ -208,12 +215,13 @@ struct want_replicas {
 using node_action =
     std::variant<action::set_tags, action::send_message, action::ask_members, action::answer_query, action::use_key,
                  action::leave_cluster, action::move_replica, action::set_detours, action::hint, action::retire,
-                 action::cancel_retire, action::adopt_view, action::change_view, action::locate_voters,
-                 action::found_register, action::use_voters, action::follow_voters, action::pass_vote,
-                 action::read_register, action::change_voter, action::force_register, action::force_from_copy,
-                 action::store_genesis, action::start_client, action::move_client, action::bind_client,
-                 action::drop_client, action::probe_chain, action::serve_calls, action::refuse_calls,
-                 action::leave_register, action::write_size, action::store_size, action::want_replicas>;
+                 action::cancel_retire, action::found_private_register, action::share_register, action::change_view,
+                 action::locate_voters, action::found_register, action::use_voters, action::follow_voters,
+                 action::pass_vote, action::read_register, action::change_voter, action::force_register,
+                 action::force_from_copy, action::store_genesis, action::start_client, action::move_client,
+                 action::bind_client, action::drop_client, action::probe_chain, action::serve_calls,
+                 action::refuse_calls, action::leave_register, action::write_size, action::store_size,
+                 action::want_replicas>;
 
 /// Completes a call of the user.
 struct call_result {

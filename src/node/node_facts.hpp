@@ -37,9 +37,12 @@ struct node_settings {
   duration replace_after = std::chrono::minutes{10};
   bool replace_voters = true;
 
+  /// Such a node also runs a `quorum_authority`. It need not be a voter of its chain.
   [[nodiscard]] bool has_replica() const noexcept { return expect != 0; }
-  /// Whether the node runs a `quorum_authority`. It need not be a voter of its chain.
-  [[nodiscard]] bool has_register() const noexcept { return expect > 1; }
+  /// Returns the size of a chain that stores none. `expect` 1 is the default, and says nothing about a shared chain.
+  [[nodiscard]] std::size_t default_size(const replication::view& own) const noexcept {
+    return expect == 1 && !own.voters.empty() ? own.voters.size() : expect;
+  }
 };
 
 /// What the component `chains` contributes to the health of a node.
@@ -79,9 +82,10 @@ struct node_facts {
 
   // --- replication ---
   replication::replica_status replica;
-  endpoint replica_at;  ///< bound address
+  endpoint replica_at;      ///< bound address
+  bool is_private = false;  ///< the register is only in this process: see `private_register`
   replication::quorum_status votes;
-  endpoint voter_at;  ///< bound address
+  endpoint voter_at;  ///< bound address; may be none while the register is private
   replication::view client_view;
   replication::client_status client;
 

@@ -16,7 +16,7 @@ node_step::node_step(const node_settings& configured, node_facts known, node_out
       known_size{facts.stored_size.size.follows(facts.replica.size) ? facts.stored_size.size : facts.replica.size} {}
 
 const replication::view& node_step::newest_view() const noexcept {
-  const bool is_own_newer = settings.has_register() && facts.replica.view.epoch >= facts.client_view.epoch;
+  const bool is_own_newer = settings.has_replica() && facts.replica.view.epoch >= facts.client_view.epoch;
   return is_own_newer ? facts.replica.view : facts.client_view;
 }
 

@@ -25,7 +25,9 @@ public:
   [[nodiscard]] endpoint published(const endpoint& bound) const { return facts.self.at.with_port(bound.port()); }
 
   /// Returns the number of replicas that the chain should have. It may be outdated: only `staying` permits a shrink.
-  [[nodiscard]] std::size_t size() const noexcept { return is_resized() ? known_size.replicas : settings.expect; }
+  [[nodiscard]] std::size_t size() const noexcept {
+    return is_resized() ? known_size.replicas : settings.default_size(facts.replica.view);
+  }
   [[nodiscard]] bool is_resized() const noexcept { return known_size.serial != 0; }
   /// Whether a resize may still drop replicas or voters. No other procedure should move a replica meanwhile.
   [[nodiscard]] bool is_shrinking() const noexcept;

@@ -650,6 +650,11 @@ void core::move_alone(const endpoint& to, const step_context& given) {
   authority_.hold_lease(step.now, duration::max());
 }
 
+void core::share_register(const step_context& given) {
+  place_.set_private(false);
+  if (place_.is_replica()) authority_.begin_lease(make_step(given));
+}
+
 void core::start(const endpoint& listens_at, const step_context& given) {
   const replica_step step = make_step(given);
   ARTILLERY_INVARIANT(place_.view().epoch == 0 && !place_.is_managed());

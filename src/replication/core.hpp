@@ -116,6 +116,11 @@ public:
   void move(const endpoint& listens_at) noexcept { place_.move(listens_at); }
   /// Likewise, for a replica that is the whole chain and has no authority: it puts the next view in force itself.
   void move_alone(const endpoint& to, const step_context& given);
+  /// The authority is a register that this process founds for this replica, and that no other process can reach. So
+  /// the replica serves in its first view with the data that it has, and its lease needs no renewal.
+  void use_private_register() noexcept { place_.set_private(true); }
+  /// Ends that. Call this before another process learns of the register.
+  void share_register(const step_context& given);
   /// Gives a removed node a new name. Call this once the readers of its process know that it serves nothing. The node
   /// keeps its copy until the tail sends another one.
   void begin_anew(std::uint64_t incarnation, const step_context& given);

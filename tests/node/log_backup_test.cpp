@@ -149,9 +149,9 @@ TEST_CASE("a restore replaces a state machine with data only after consent", "[n
   one.source.log.emplace(restored, used, small_log).async_run(ended);
   CHECK(ended.error() == errc::foreign_data);
   CHECK(used.state.text() == "precious");
-  CHECK_THAT(one.source.log->status().problem, Catch::Contains("alone/machine/restored"));
+  CHECK_THAT(one.source.log->status().problem, Catch::Contains("chain/machine/restored"));
 
-  REQUIRE(std::filesystem::remove(one.of.folder("new") + "/alone/machine/restored"));
+  REQUIRE(std::filesystem::remove(one.of.folder("new") + "/chain/machine/restored"));
   one.source.log.emplace(restored, used, small_log).async_run([](std::error_code) {});
   one.source.barrier().result();
   CHECK((used.state.text() == saved));
@@ -208,17 +208,17 @@ TEST_CASE("a backup of a directory has the whole log, or is refused", "[node][lo
   const std::string directory = one.of.folder("old");
   const auto sizes = [&] {
     std::map<std::string, std::uintmax_t> found;
-    for (const auto& each : std::filesystem::directory_iterator{directory + "/alone/machine"})
+    for (const auto& each : std::filesystem::directory_iterator{directory + "/chain/machine"})
       found[each.path()] = each.file_size();
     return found;
   };
   const auto before = sizes();
   REQUIRE(back_up_directory(directory, one.file).explanation == "");
   CHECK(sizes() == before);
-  const std::string aside = directory + "/alone/aside-1";
-  std::filesystem::copy(directory + "/alone", aside);  // without its folders
+  const std::string aside = directory + "/chain/aside-1";
+  std::filesystem::copy(directory + "/chain", aside);  // without its folders
   CHECK(back_up_directory(aside, one.file).explanation == "");
-  for (const char* lost : {"/alone/machine/snapshot", "/alone/machine"}) {
+  for (const char* lost : {"/chain/machine/snapshot", "/chain/machine"}) {
     std::filesystem::remove_all(directory + lost);
     CHECK(back_up_directory(directory, one.file).error == errc::machine_failed);
   }

@@ -154,7 +154,7 @@ TEST_CASE("a node refuses a log that is shorter than what its engine has", "[nod
     with.of.kill(only);
   };
   write("old");
-  const std::string log = with.of.folder("a") + "/alone";
+  const std::string log = with.of.folder("a") + "/chain";
   std::filesystem::copy(log, log + ".old");
   write("new");
   std::filesystem::remove_all(log);

@@ -118,7 +118,7 @@ TEST_CASE("a log ends if its node has no replica, or cannot start", "[node][log]
   running_log unstarted{of.all.context, *of.start("b", 1).node};
   CHECK(unstarted.ended.error() == asio::error::operation_aborted);
   CHECK_THAT(unstarted.log->status().problem, Catch::Contains("node or replica has ended"));
-  CHECK_FALSE(std::filesystem::exists(of.folder("b") + "/alone"));
+  CHECK_FALSE(std::filesystem::exists(of.folder("b") + "/chain"));
 }
 
 }  // namespace log_tests

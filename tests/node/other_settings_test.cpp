@@ -46,7 +46,7 @@ TEST_CASE("nodes wait for a lone node that has stopped, until its backup is rest
   all.meet({lone, a, b});
   for (const auto each : {a, b}) all.mark(each, lone, member_state::left);
   all.meet({a, b});
-  CHECK_THAT(all[a].remark(), Catch::Contains("absent now") && Catch::Contains("artillery restore"));
+  CHECK_THAT(all[a].remark(), Catch::Contains("absent now") && Catch::Contains("artillery chain resize 2"));
   CHECK(all[a].other_expectations().empty());
 
   all.meet({a, b, all.start_restored(8, 0x00112233)});
@@ -78,21 +78,61 @@ TEST_CASE("two chains of different sizes are a conflict", "[node][bootstrap]") {
   for (const std::size_t each : {0U, 4U}) CHECK_THAT(all[each].remark(), Catch::StartsWith("there are two chains"));
 }
 
-TEST_CASE("a node refuses settings that would hide the data in its directory", "[node][bootstrap]") {
-  const auto objection = [](std::size_t expect, const directory_contents& found, bool stores_objects = true) {
+TEST_CASE("waiting nodes and clients follow a lone node that shares its chain", "[node][bootstrap]") {
+  const std::string run = "127.0.0.1:1 0000000000000042 ";
+  bootstrapping_nodes all{3};
+  const auto client = all.start(1, 0);
+  const auto host = all.start(2);
+  for (const auto each : {client, host}) all.show_tags(each, 9, {{"replica", run + "1 0"}});
+  CHECK_FALSE(all[host].chain());
+  // The news of a node that has joined may arrive first.
+  const std::string genesis = "genesis 0000000000000007";
+  all.show_tags(client, 8, {{"replica", "127.0.0.1:2 0000000000000043 3 2"}, {"chain", genesis}});
+  CHECK(all[client].chain() == 0x42);
+  for (const auto each : {client, host}) {
+    all.show_tags(each, 9, {{"replica", run + "2 1"}, {"chain", genesis}});
+    CHECK(all[each].chain() == 7);
+  }
+  CHECK(all[client].private_name() == 0x42);
+}
+
+TEST_CASE("the directory decides whether a chain is private, and no settings hide its data", "[node][bootstrap]") {
+  const auto plan = [](std::size_t expect, const directory_contents& found, bool stores_objects = true) {
     node_settings settings;
     settings.expect = expect;
     settings.stores_objects = stores_objects;
-    return objection_to_directory(settings, found, "d");
+    return plan_directory(settings, found, "d");
   };
-  CHECK_THAT(objection(3, {.has_lone_data = true}), Catch::Contains("former `expect`"));
-  CHECK_THAT(objection(1, {.has_shared_data = true}), Catch::Contains("former `expect`"));
-  CHECK_THAT(objection(1, {.was_in_chain = true}), Catch::Contains("former `expect`"));
-  CHECK_THAT(objection(1, {.has_lone_data = true}, false), Catch::Contains("--in-memory"));
-  CHECK_THAT(objection(3, {.has_shared_data = true}, false), Catch::Contains("--in-memory"));
-  CHECK(objection(3, {.has_shared_data = true, .was_in_chain = true}, false).empty());
-  for (const std::size_t expect : {0U, 1U, 3U}) {
-    CHECK(objection(expect, {}).empty());
-    CHECK(objection(expect, {true, true, true}).empty());
+  const directory_contents released{.has_lone_folder = true, .has_lone_data = true};
+  const directory_contents lone{.has_data = true, .is_marked = true, .was_lone = true};
+  for (const std::size_t expect : {1U, 3U}) {
+    CHECK(plan(expect, {}).is_private == (expect == 1));
+    CHECK(plan(expect, released).adopts_lone_folder);
+    for (const directory_contents& each : {released, lone}) {
+      CHECK(plan(expect, each).is_private);
+      CHECK_THAT(plan(expect, each, false).objection, Catch::Contains("--in-memory"));
+    }
+    for (const directory_contents& empty : {directory_contents{.has_lone_folder = true}, {.is_marked = true}}) {
+      CHECK(plan(expect, empty).is_private == (expect == 1));
+      CHECK(plan(expect, empty).drops_empty_log == (expect != 1));
+    }
+    for (const bool has_second_log : {false, true}) {
+      const directory_plan chosen = plan(expect, {true, true, has_second_log, true});
+      CHECK(chosen.is_private == (expect == 1));
+      CHECK(chosen.sets_chain_aside == (expect == 1));
+      CHECK(chosen.sets_lone_folder_aside == (expect != 1));
+    }
+    const directory_contents just_shared{.has_data = true, .was_in_chain = true, .is_marked = true};
+    const directory_contents lost_vote{.has_data = true, .was_lone = true};
+    const directory_contents stray_start{.has_lone_folder = true, .has_data = true, .was_in_chain = true};
+    for (const directory_contents& each : {just_shared, lost_vote, stray_start}) {
+      const directory_plan shared = plan(expect, each);
+      CHECK_FALSE((shared.is_private || shared.sets_chain_aside || shared.drops_empty_log));
+      CHECK(shared.objection.empty());
+    }
   }
+  CHECK_THAT(plan(1, {.has_data = true}).objection, Catch::Contains("former `expect`"));
+  CHECK_THAT(plan(3, {.has_data = true}, false).objection, Catch::Contains("--in-memory"));
+  CHECK(plan(3, {.has_data = true, .was_in_chain = true}, false).objection.empty());
+  CHECK_FALSE(plan(0, released).adopts_lone_folder);
 }

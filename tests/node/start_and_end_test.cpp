@@ -348,5 +348,5 @@ TEST_CASE("a node with a directory can end at every step of its start and of its
     return config.expect == 1 ? one.status().chain == chain_state::formed : one.status().members == 1;
   };
   const std::string& home = config.directory;
-  sweep<node>({make, has_started, {home, home + "/alone", home + "/chain", home + "/register"}, false});
+  sweep<node>({make, has_started, {home, home + "/chain", home + "/register"}, false});
 }

@@ -158,13 +158,14 @@ struct node_config {
 
   // --- the chain ---
   /// Number of nodes that form the chain. The number must be the same at all of these nodes. See docs/reference/node.md
-  /// for details. With 1 (default), this node alone forms the chain, at once and permanently. With 2 to `expect_max`,
+  /// for details. With 1 (default), this node alone forms the chain, at once. With 2 to `expect_max`,
   /// the chain is founded when that many nodes are known. The nodes with the lowest ids found it, after each of them
   /// has confirmed the same list of nodes. The founding nodes then vote on the views of the chain. All other nodes are
   /// clients of the chain, and replace replicas that fail. With 0, this node never hosts a replica. It is a client of
   /// the chain that other nodes form, or of the only node with 1 if no node expects others.
-  /// No chain is founded beside a member that holds data under other settings. A `directory` with data cannot change
-  /// between 1 and a higher number: restore a backup instead.
+  /// No chain is founded beside a member that holds data under other settings. The chain of a lone node is private
+  /// until `node::async_resize`, or a restart with data and a higher number. After a resize, the chain stores its own
+  /// size.
   std::size_t expect = 1;
   /// Selects the replica that answers reads of this node.
   read_routing reads = read_routing::own_replica;

@@ -364,6 +364,7 @@ public:
   void metrics(const metric_visitor& visit) const;
 
 private:
+  friend class quorum_driver;
   using binding = std::shared_ptr<quorum_driver>;
 
   static void start_run(const binding& self, detail::completion<void(std::error_code)> done);

@@ -77,19 +77,25 @@ std::string explain_waiting_nodes(const std::string& names, bool is_one) {
 
 std::string explain_data_holders(const std::string& holders) {
   return "no new chain is founded, since it would lack the data of " + holders +
-         ". To use that data, give this node a new directory and the same settings; beside a node with `expect` 1, set "
-         "`expect` 0. To move the data to the settings of this node, " +
+         ". To use that data, give this node a new directory and the same settings. Of several nodes with `expect` 1, "
+         "keep one, and run `artillery chain resize N` there. To move the data to the settings of this node, " +
          std::string{move_data_advice} +
          ". If nobody needs the data, stop its nodes, and then restart the waiting ones";
 }
 
-std::string explain_other_size(const std::string& directory, std::size_t expect) {
+std::string explain_lone_holder(const std::string& holder, const std::string& name, std::size_t expect) {
+  return "no new chain is founded, since it would lack the data of " + holder +
+         ". To replicate that data here, run `artillery chain resize " + std::to_string(expect) + "` at " + name +
+         " (in a program: node::async_resize; it needs release 0.4). To use the data without a copy, set `expect` 0. "
+         "If nobody needs the data, stop that node, and then restart the waiting ones";
+}
+
+std::string explain_foreign_log(const std::string& directory) {
   return "the directory " + directory +
-         (expect == 1 ? " belongs to a chain of several nodes" : " holds the data of a node with `expect` 1") +
-         ", but `expect` is " + std::to_string(expect) +
-         ", so this node would serve without that data; no data was changed. Start it with the former `expect` "
-         "(artillery agent --expect). To change the number of nodes after that, " +
-         std::string{move_data_advice} + ". If nobody needs the data, use a new directory";
+         " holds data for a chain of several nodes, but no vote, and `expect` is 1; no data was changed. Start it with "
+         "the former `expect` "
+         "(artillery agent --expect). To use the data on this node only, run `artillery backup FILE --dir DIR`, and "
+         "restore that into a new directory";
 }
 
 std::string explain_ignored_disk(const std::string& directory) {
@@ -167,7 +173,7 @@ std::string explain_silent_voters(const node_step& step) {
 std::string explain_unused_log(const std::string& folder) {
   return "this node does not use the objects in " + folder +
          ", which it stored with another `expect` or `store_objects` (artillery agent --expect, --in-memory). To use "
-         "them, start it as before, or back that folder up: artillery backup FILE --dir FOLDER. If nobody needs them, "
+         "them, back that folder up: artillery backup FILE --dir FOLDER. If nobody needs them, "
          "remove it before the next start";
 }
 

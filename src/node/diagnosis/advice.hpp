@@ -52,13 +52,13 @@ inline constexpr std::string_view restore_advice =
     ". Nodes that have used the earlier chain do not count: stop all of those, then empty their directories";
 inline constexpr std::string_view missing_log_notice =
     "the directory of this node was used before, but has no log, so the node has begun without objects. If it had "
-    "any, stop it, and put back the folder `alone`, or restore a backup";
+    "any, stop it, and put back the folder `chain`, or restore a backup";
 inline constexpr std::string_view damaged_log_notice =
     "the stored objects of this node were damaged, and moved to a folder `damaged-…` of its directory. The log names "
     "the damage. Keep that folder until the chain serves with all its data";
 [[nodiscard]] std::string explain_unused_log(const std::string& folder);
 
-/// How data gets into a chain with another `expect`, or another number of chains.
+/// How data gets into a chain with another number of chains.
 inline constexpr std::string_view move_data_advice =
     "stop the writers, run `artillery backup FILE` at a node that serves the data, and stop all nodes. Then run "
     "`artillery restore FILE --dir NEW` for one node (with --chains, if any), and start that node first. Give all "
@@ -66,8 +66,10 @@ inline constexpr std::string_view move_data_advice =
     "the new settings, and the others new directories (and all empty state machines, if any)";
 /// `holders` names the members with data.
 [[nodiscard]] std::string explain_data_holders(const std::string& holders);
-/// The directory was used by a lone node and `expect` is above 1, or the reverse.
-[[nodiscard]] std::string explain_other_size(const std::string& directory, std::size_t expect);
+/// `holder` is a lone node that this node could join.
+[[nodiscard]] std::string explain_lone_holder(const std::string& holder, const std::string& name, std::size_t expect);
+/// `expect` is 1, and the directory has a log, but neither a vote nor the mark of a private chain.
+[[nodiscard]] std::string explain_foreign_log(const std::string& directory);
 [[nodiscard]] std::string explain_ignored_disk(const std::string& directory);
 inline constexpr std::string_view empty_return_notice =
     "all nodes of the chain have restarted, and its objects were only in memory. The chain begins again, empty";

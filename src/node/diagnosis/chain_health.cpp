@@ -105,7 +105,7 @@ std::string explain_lost_majority(const replication::view& chain, const chain_li
   const std::vector<node_id> gone = gone_of(needed_nodes(chain), lives, counts_unseen);
   if (gone.empty() || needed_nodes(chain).size() - gone.size() > needed_nodes(chain).size() / 2) return {};
   const std::string unanswered = unanswered_without_majority(chain, lives);
-  if (chain.voters.empty() && explain_refusals(chain, lives).empty())
+  if (has_one_node(chain) && !lives.is_present(gone.front()) && explain_refusals(chain, lives).empty())
     return "the only node with the data, " + lives.names_of(gone) +
            ", is not available: start it again, or check the network";
   if (const std::string refusals = explain_refusals(chain, lives); !refusals.empty())
@@ -147,12 +147,12 @@ std::optional<finding> find_private_chain(const chain_lives& lives) {
   const std::string names = lives.names_of(hosts) + (more == 0 ? "" : ", and " + std::to_string(more) + " more");
   return make_finding(
       finding_code::private_chain, lives.own(),
-      "this node has a private chain (`expect` is 1, the default). It shares no objects or locks with " + names +
-          ", so two nodes can hold the same lock at once",
-      "Set the same `expect` of 2 or more at all nodes (artillery agent --expect), or `expect` 0 at all but one. If "
-      "you use only membership and shared state, set `expect` to 0 and `needs_chain` to false (--no-chain). To "
-      "replicate existing data, " +
-          std::string{move_data_advice});
+      "this node has a private chain (it began with `expect` 1, the default). It shares no objects or locks with " +
+          names + ", so two nodes can hold the same lock at once",
+      "Choose the node whose data you keep. Start the others with new directories and `expect` N of 2 or more "
+      "(artillery agent --expect), and run `artillery chain resize N` at that node. Or set `expect` 0 at all but one. "
+      "Chains are never merged: save other data with `artillery backup FILE` first. If "
+      "you use only membership and shared state, set `expect` to 0 and `needs_chain` to false (--no-chain)");
 }
 
 std::string why_not_to_stop(const replication::view& chain, std::size_t wanted, const chain_lives& lives) {

@@ -24,10 +24,10 @@ const std::optional<chain_conflict>& first_conflict(const procedure_results& fou
   return found.bootstrap.conflict();
 }
 
-chain_state state_of(const procedure_results& found, const node_settings& settings) noexcept {
+chain_state state_of(const procedure_results& found) noexcept {
   if (found.lost_data) return chain_state::conflict;
   const chain_state said = found.bootstrap.state();
-  if (said == chain_state::formed && (found.is_serving || settings.expect == 1)) return said;
+  if (said == chain_state::formed && (found.is_serving || found.bootstrap.is_private())) return said;
   if (found.refused_founding || found.shared_id) return chain_state::conflict;
   return said == chain_state::formed ? chain_state::confirming : said;
 }
@@ -35,10 +35,10 @@ chain_state state_of(const procedure_results& found, const node_settings& settin
 }  // namespace
 
 void diagnosis::update(const procedure_results& found, node_step& step) {
-  state_ = state_of(found, step.settings);
+  state_ = state_of(found);
   report_conflict(first_conflict(found), found, step);
   report_other_expectations(found.bootstrap, step);
-  step.settings.expect == 1 ? report_private_chain(step) : report_lost_majority(found.bootstrap, step);
+  step.facts.is_private ? report_private_chain(step) : report_lost_majority(found.bootstrap, step);
   remark_ = remark_of(found, step);
   code_ = code_of(found, step);
   if (!remark_.empty() && code_ == finding_code::chain_conflict) remark_ += caveat_for_root(step.settings);
@@ -102,7 +102,7 @@ void diagnosis::report_conflict(const std::optional<chain_conflict>& conflict, c
 
 /// Reports this only before there is a chain. Afterwards a different `expect` does no harm.
 void diagnosis::report_other_expectations(const chain_bootstrap& bootstrap, node_step& step) {
-  if (!step.settings.has_register() || bootstrap.chain()) return;
+  if (!step.settings.has_replica() || bootstrap.chain()) return;
   const std::string others = bootstrap.other_expectations();
   if (std::exchange(other_expectations_, others) == others || others.empty()) return;
   step.log(log_level::warning,

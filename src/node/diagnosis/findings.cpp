@@ -65,7 +65,7 @@ constexpr std::array<finding_kind, detail::finding_codes> kinds{{
     {data_damaged, warning, field::warnings, "Keep that folder until the chain serves with all its data"},
     {data_missing, warning, field::warnings, "Put the folder back, or restore a backup"},
     {private_chain, warning, field::warnings,
-     "Give all nodes the same `expect` of 2 or more, or all but one `expect` 0"},
+     "Run `artillery chain resize N` at one node, and give the others `expect` N or 0"},
     {state_machine_failed, critical, field::warnings, "Repair the state machine, and restart its node"},
     {state_machine_stalled, critical, field::warnings, "Check the disk and the state machine of that node"},
     {log_incomplete, warning, field::warnings, "Wait for its state machine, or start its `replicated_log`"},

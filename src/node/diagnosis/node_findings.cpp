@@ -67,7 +67,7 @@ void examine_membership(const examined_node& node, const finding_sink& found) {
   const std::string missing_key = explain_missing_key(node.chain, node.lives);
   found.add(finding_code::key_mismatch, missing_key.empty() ? explain_refusals(node.chain, node.lives) : missing_key);
   examine_other_clusters(node, found);
-  if (node.settings.expect == 1) {
+  if (node.facts.is_private) {
     if (auto separate = find_private_chain(node.lives)) found.all.push_back(*std::move(separate));
   }
   found.add(finding_code::address_doubtful, node.facts.address_remark);
@@ -163,7 +163,7 @@ void examine_voters(const examined_node& node, const finding_sink& found) {
   const chain_lives& lives = node.lives;
   found.about({}).add(finding_code::vote_in_memory, explain_votes_without_directory(node.chain, lives));
   if (!has_majority(node.chain, lives)) {
-    if (!node.chain.voters.empty() && !has_finding(found, finding_code::no_majority))
+    if (!has_one_node(node.chain) && !has_finding(found, finding_code::no_majority))
       found.add(finding_code::voters_unseen, "no majority of the chain's voters is available");
     return;
   }

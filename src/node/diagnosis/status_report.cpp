@@ -159,8 +159,13 @@ node_status status_of(const node_settings& settings, const node_report& of_core,
     lives = lives_of(settings, facts);
 
   const replication::chain_size& size = newest_size(report.size, facts);
-  const examined_node node{
-      settings, report, facts, status, chain, lives, size.serial != 0 ? size.replicas : settings.expect};
+  const examined_node node{settings,
+                           report,
+                           facts,
+                           status,
+                           chain,
+                           lives,
+                           size.serial != 0 ? size.replicas : settings.default_size(facts.replica.view)};
   add_size(node, size, status);
   status.health.findings = examine_node(node);
   add_data_chains(facts.chains, status);

@@ -145,10 +145,6 @@ void action_runner::perform(action::cancel_retire& /*what*/) {
   modules_.replica->cancel_retire();
 }
 
-void action_runner::perform(action::adopt_view& what) {
-  modules_.replica->async_adopt(what.alone, reply_with_error(what.reply));
-}
-
 void action_runner::perform(action::change_view& what) {
   modules_.replica->async_change(what.what, what.timeout, reply_with_error(what.reply));
 }
@@ -163,6 +159,24 @@ void action_runner::perform(action::found_register& what) {
   if (const auto error = modules_.authority->use_voters(std::move(what.voters))) return on_reply_({what.reply, error});
   const std::chrono::system_clock::time_point when{std::chrono::microseconds{what.time_of_day}};
   modules_.authority->async_found(std::move(what.first), when, reply_with_view(what.reply));
+}
+
+void action_runner::perform(action::found_private_register& what) {
+  replication::embedding::found_private_register(*modules_.authority, std::move(what.first));
+}
+
+void action_runner::perform(action::share_register& what) {
+  const node_directory& directory = modules_.directory_for_vote();
+  if (!directory.problem().empty()) return on_reply_({.of = what.reply, .problem = directory.problem()});
+  const auto reply = on_strand_([this, to = what.reply](const std::string& problem) {
+    if (problem.empty()) modules_.note_shared();
+    on_reply_({.of = to, .problem = problem});
+  });
+  replication::embedding::share_register(
+      *modules_.authority, *modules_.replica, directory.register_path(),
+      [strand = on_strand_.strand(), reply](std::string problem) {
+        asio::post(strand, [then = reply, problem = std::move(problem)]() mutable { then(problem); });
+      });
 }
 
 void action_runner::perform(action::use_voters& what) {

@@ -43,10 +43,11 @@ private:
   void perform(action::hint& what);
   void perform(action::retire& what);
   void perform(action::cancel_retire& what);
-  void perform(action::adopt_view& what);
   void perform(action::change_view& what);
   void perform(action::locate_voters& what);
   void perform(action::found_register& what);
+  void perform(action::found_private_register& what);
+  void perform(action::share_register& what);
   void perform(action::use_voters& what);
   void perform(action::follow_voters& what);
   void perform(action::pass_vote& what);

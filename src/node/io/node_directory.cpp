@@ -26,7 +26,7 @@ namespace {
 
 constexpr std::size_t id_digits = 32;
 constexpr std::size_t id_file_size_max = 256;
-constexpr std::array log_folders{"/chain", "/alone", "/restored"};
+constexpr std::array log_folders{"/chain", "/alone", "/restored", "/root"};
 constexpr std::string_view before_cluster = "\ncluster ";
 
 std::string_view first_word(std::string_view text) {
@@ -199,13 +199,6 @@ joined_chain node_directory::joined() const {
   return {tag->genesis, std::string{name.substr(0, name.find_last_not_of("\r\n") + 1)}};
 }
 
-directory_contents node_directory::contents() const {
-  const bool has_vote = replication::read_stored_vote(register_path()).is_founded;
-  return {.has_lone_data = replication::may_have_writes(path_ + "/alone"),
-          .has_shared_data = replication::may_have_writes(path_ + "/chain"),
-          .was_in_chain = has_vote || joined().genesis != 0};
-}
-
 bool node_directory::has_damaged_log() const {
   return replication::has_log_set_aside(path_ + "/chain");
 }
@@ -219,7 +212,10 @@ bool node_directory::lacks_log() const {
 
 std::function<std::error_code()> node_directory::writer_of(const joined_chain& chain) const {
   const std::string text = to_string(chain_tag{{}, chain.genesis}) + std::string{before_cluster} + chain.cluster + "\n";
-  return [lock = lock_, file = register_path() + "/joined", text] { return net::replace_file(file, text); };
+  return [lock = lock_, file = register_path() + "/joined", mark = path_ + private_mark_name, text] {
+    std::error_code error = net::replace_file(file, text);
+    return !error && fs::exists(mark, error) ? net::remove_file(mark) : error;
+  };
 }
 
 std::function<std::error_code()> node_directory::address_writer(const stored_address& last) const {

@@ -9,11 +9,13 @@
 #include "artillery/endpoint.hpp"
 #include "artillery/node_id.hpp"
 #include "net/file/locked_directory.hpp"
-#include "node/directory_check.hpp"
 #include "node/joined_chain.hpp"
 #include "node/size_record.hpp"
 
 namespace artillery::detail {
+
+/// An empty file in the directory of a node whose chain is private.
+inline constexpr const char* private_mark_name = "/private";
 
 /// The content of the file `address`.
 struct stored_address {
@@ -42,13 +44,12 @@ public:
   void release() noexcept { lock_ = {}; }
 
   [[nodiscard]] joined_chain joined() const;
-  /// Reads the start of each log. Call this after `keep_id`, and before the replica starts.
-  [[nodiscard]] directory_contents contents() const;
   /// Returns true if a damaged log of a chain has been moved aside here.
   [[nodiscard]] bool has_damaged_log() const;
   /// Returns true if a node has run here before, and there is no log. Call this before `keep_id`.
   [[nodiscard]] bool lacks_log() const;
-  /// Returns a function that writes the file `joined`. It may run on any thread, and after the end of this object.
+  /// Returns a function that writes the file `joined`, and removes the file `private`. It may run on any thread, and
+  /// after the end of this object.
   [[nodiscard]] std::function<std::error_code()> writer_of(const joined_chain& chain) const;
   /// Likewise for the file `address`.
   [[nodiscard]] std::function<std::error_code()> address_writer(const stored_address& last) const;

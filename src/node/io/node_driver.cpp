@@ -108,7 +108,7 @@ void node_impl::come_up(std::optional<discovery::event> first_discovery) {
   const joined_chain joined = modules_.directory ? modules_.directory->joined() : joined_chain{};
   if (joined.genesis == 0 && modules_.directory && modules_.directory->has_damaged_log()) modules_.note_damaged_log();
   node_facts facts = modules_.facts();
-  if (modules_.directory) facts.stored_size = modules_.directory->stored_size();
+  if (modules_.directory && !facts.is_private) facts.stored_size = modules_.directory->stored_size();
   const endpoint membership_at = modules_.cluster->local_endpoint();
   if (joined.genesis == unreadable_genesis)
     modules_.log(log_level::warning, "directory " + modules_.directory->path() +

@@ -9,6 +9,7 @@
 #include "node/diagnosis/advice.hpp"
 #include "node/io/restored_data.hpp"
 #include "node/io/start_check.hpp"
+#include "replication/interface/io/embedding.hpp"
 
 namespace artillery::detail {
 
@@ -47,7 +48,7 @@ void node_life::start(node_modules& modules) {
     modules.log(log_level::warning, "this node has no keys, and is bound to " + to_string(config.bind) +
                                         ": anyone who can reach its ports can join, read and write. Make a key with "
                                         "`artillery key generate FILE`, and give it to all nodes");
-  if (const std::string problem = place_restored_data(config); !problem.empty()) {
+  if (const std::string problem = objection_to_restored_data(config); !problem.empty()) {
     modules.log(log_level::error, problem);
     return notify_.ended(errc::invalid_configuration);
   }
@@ -60,18 +61,16 @@ void node_life::start(node_modules& modules) {
 void node_life::start_when_possible() {
   const time_point now = clock::now();
   node_directory* const directory = modules_->directory.get();
-  const std::error_code unkept = directory != nullptr ? directory->keep_id() : std::error_code{};
+  std::error_code unkept = directory != nullptr ? directory->keep_id() : std::error_code{};
+  std::string explanation = unkept ? explain_unusable(*directory, unkept) : std::string{};
+  if (!unkept) unkept = modules_->prepare_directory(explanation);
   if (unkept && (now >= waits_until_ || !can_pass(unkept))) {
-    modules_->log(log_level::error, explain_unusable(*directory, unkept));
+    modules_->log(log_level::error, explanation);
     if (unkept == std::errc::device_or_resource_busy || unkept == errc::directory_in_use)
       return notify_.ended(errc::directory_in_use);
     return notify_.ended(can_pass(unkept) ? unkept : errc::invalid_configuration);
   }
-  if (const std::string objection = unkept ? std::string{} : modules_->check_directory(); !objection.empty()) {
-    modules_->log(log_level::error, objection);
-    return notify_.ended(errc::invalid_configuration);
-  }
-  const bool votes = directory != nullptr && modules_->authority != nullptr;
+  const bool votes = directory != nullptr && modules_->authority != nullptr && !modules_->is_private();
   const start_obstacle found =
       unkept ? start_obstacle{unkept, "the directory " + directory->path()}
              : find_start_obstacle(on_strand_.strand(), modules_->config, votes ? directory->register_path() : "");
@@ -95,10 +94,10 @@ void node_life::start_when_possible() {
 /// If a module fails to come up, its `async_run` reports the reason.
 void node_life::start_modules() {
   notify_.waits({});
-  for (const std::string& each : modules_->unused_logs) modules_->log(log_level::warning, explain_unused_log(each));
+  for (const std::string& each : modules_->unused_logs()) modules_->log(log_level::warning, explain_unused_log(each));
   // Other modules may choose any free port. They must not take the one that is configured for membership.
   membership_port_ = hold_port(on_strand_.strand(), modules_->config.bind);
-  is_register_up_ = modules_->authority == nullptr;
+  is_register_up_ = modules_->authority == nullptr || modules_->is_private();
   is_replica_up_ = modules_->replica == nullptr;
   if (modules_->config.discover) {
     modules_->beacon->async_next_event(on_strand_([this](std::error_code error, discovery::event what) {
@@ -107,8 +106,9 @@ void node_life::start_modules() {
     }));
   }
   if (modules_->beacon) run(*modules_->beacon, stop_discovery_, notify_.ended);
-  if (modules_->authority != nullptr) {
-    run(*modules_->authority, stop_register_, notify_.ended);
+  if (modules_->is_private()) replication::embedding::use_private_register(*modules_->authority, *modules_->replica);
+  if (modules_->authority != nullptr) run(*modules_->authority, stop_register_, notify_.ended);
+  if (!is_register_up_) {
     modules_->authority->async_ready(on_strand_([this](std::error_code error, const endpoint&) {
       is_register_up_ = !error;
       start_membership();
@@ -138,7 +138,7 @@ void node_life::start_membership() {
 /// If the replica's disk fails, the node goes on without the replica, unless that is the whole chain.
 void node_life::run_replica() {
   run(*modules_->replica, stop_replica_, [this](std::error_code error) {
-    if (modules_->config.expect == 1 || !modules_->replica->status().disk_failed) return notify_.ended(error);
+    if (modules_->is_private() || !modules_->replica->status().disk_failed) return notify_.ended(error);
     notify_.replica_ended();
   });
 }

@@ -13,18 +13,19 @@ namespace {
 
 /// Sets `log` to the folder that has the log: `directory` itself, unless it is the directory of a node.
 replication::disk_problem find_log(const std::string& directory, std::string& log) {
-  const auto in = [&directory](const char* name) { return (std::filesystem::path{directory} / name).string(); };
-  const auto has = [&in](const char* name) {
+  const auto in = [&directory](const std::string& name) { return (std::filesystem::path{directory} / name).string(); };
+  const auto has = [&in](const std::string& name) {
     std::error_code ignored;
     return std::filesystem::exists(in(name), ignored);
   };
-  if (has("chain") && has("alone")) {
+  // The folder `alone` is of a release up to 0.3. Later ones have an empty file with that name.
+  if (has("chain") && has("alone/")) {
     return {errc::invalid_argument, "the directory " + directory + " has two logs; nothing was changed. Name " +
                                         in("chain") + " for the data of the chain with other nodes, or " + in("alone") +
                                         " for the data that this node had alone (--expect 1)"};
   }
   for (const char* each : {"chain", "alone", "restored"}) {
-    if (!has(each)) continue;
+    if (!has(std::string{each} + '/')) continue;
     log = in(each);
     return {};
   }

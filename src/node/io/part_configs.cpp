@@ -1,7 +1,6 @@
 #include "node/io/part_configs.hpp"
 
 #include <chrono>
-#include <filesystem>
 #include <memory>
 #include <mutex>
 #include <utility>
@@ -53,18 +52,7 @@ replication::quorum_config quorum_config_of(const node_config& node, std::string
 std::string objects_path_of(const node_config& node) {
   const bool has_any = !node.directory.empty() && node.store_objects && node.expect != 0;
   if (has_any && node.chains.has_root) return node.directory + "/root";
-  // A directory of an earlier release may have data in both folders.
-  return has_any ? node.directory + (node.expect == 1 ? "/alone" : "/chain") : std::string{};
-}
-
-std::vector<std::string> unused_logs_of(const node_config& node) {
-  std::vector<std::string> found;
-  if (node.directory.empty()) return found;
-  for (const std::string& each : {node.directory + "/alone", node.directory + "/chain"}) {
-    std::error_code ignored;
-    if (each != objects_path_of(node) && std::filesystem::exists(each, ignored)) found.push_back(each);
-  }
-  return found;
+  return has_any ? node.directory + "/chain" : std::string{};
 }
 
 replication::replica_options replica_options_of(const node_config& node) {

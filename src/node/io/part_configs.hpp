@@ -18,8 +18,6 @@ namespace artillery::detail {
 
 /// Returns the directory for the objects of the node's replica. Empty if it keeps them in memory only.
 [[nodiscard]] std::string objects_path_of(const node_config& node);
-/// Returns the other such directories that exist.
-[[nodiscard]] std::vector<std::string> unused_logs_of(const node_config& node);
 [[nodiscard]] replication::replica_options replica_options_of(const node_config& node);
 [[nodiscard]] replication::quorum_config quorum_config_of(const node_config& node, std::string directory);
 

@@ -3,10 +3,10 @@
 #include <array>
 #include <filesystem>
 #include <system_error>
-#include <vector>
 
 #include "net/file/durable_file.hpp"
 #include "net/file/locked_directory.hpp"
+#include "node/io/directory_layout.hpp"
 #include "node/io/node_directory.hpp"
 #include "node/io/part_configs.hpp"
 
@@ -30,35 +30,6 @@ std::string data_in(const std::string& directory) {
     if (exists(directory + each)) return directory + each;
   }
   return {};
-}
-
-/// Moves the files of a directory to another one. If that is interrupted, the next call moves the rest.
-std::error_code move_files(const std::string& from, const std::string& to) {
-  std::error_code error;
-  fs::create_directory(to, from, error);  // with the same mode
-  std::vector<fs::path> files;
-  for (fs::directory_iterator each{from, error}; !error && each != fs::directory_iterator{}; each.increment(error))
-    files.push_back(each->path());
-  for (const fs::path& each : files) {
-    const fs::path target = fs::path{to} / each.filename();
-    if (!error && fs::is_directory(each, error)) {
-      error = move_files(each, target);
-    } else if (!error) {
-      fs::rename(each, target, error);
-    }
-  }
-  if (!error) error = net::sync_file(to);
-  if (!error) fs::remove(from, error);
-  return error;
-}
-
-/// Renames a directory, durably. The file system of a container refuses that for a directory of the container's image,
-/// but not for the files in it.
-std::error_code move_directory(const std::string& from, const std::string& to) {
-  std::error_code error;
-  fs::rename(from, to, error);
-  if (error == std::errc::cross_device_link) error = move_files(from, to);
-  return error ? error : net::sync_file(to);
 }
 
 replication::disk_problem restore(const std::string& directory, const std::string& name,
@@ -86,7 +57,7 @@ replication::disk_problem restore(const std::string& directory, const std::strin
   if (!problem) {
     error = node.keep_id();
     problem = detail::refusal_to_restore(directory);  // a node may have used it meanwhile
-    if (!error && !problem) error = move_directory(work + name, directory + name);
+    if (!error && !problem) error = detail::move_directory(work + name, directory + name);
     if (error && !problem) problem = failed(error);
   }
   std::error_code ignored;
@@ -117,7 +88,7 @@ replication::disk_problem restore_folder(const std::string& directory, const std
   return problem;
 }
 
-std::string place_restored_data(const node_config& node) {
+std::string objection_to_restored_data(const node_config& node) {
   const std::string from = node.directory + restored_name;
   if (node.directory.empty()) return {};
   if (!exists(from)) {
@@ -126,12 +97,18 @@ std::string place_restored_data(const node_config& node) {
            " was interrupted. Restore the backup again, or remove " + node.directory + restoring_name +
            " to start without it";
   }
-  const std::string to = objects_path_of(node);
-  if (to.empty()) {
+  if (objects_path_of(node).empty()) {
     return "the directory " + node.directory +
            " holds a restored backup, but this node keeps no objects on its disk: set `expect` to at least 1, and "
            "`store_objects` to true (artillery agent: leave out --in-memory)";
   }
+  return {};
+}
+
+std::string place_restored_data(const node_config& node) {
+  const std::string from = node.directory + restored_name;
+  const std::string to = objects_path_of(node);
+  if (to.empty() || !exists(from)) return {};
   const std::error_code error = move_directory(from, to);
   return error ? "the restored backup " + from + " cannot be moved to " + to + ": " + error.message() : std::string{};
 }

@@ -22,6 +22,8 @@ using folder_writer = std::function<replication::disk_problem(const std::string&
 [[nodiscard]] replication::disk_problem restore_folder(const std::string& directory, const std::string& name,
                                                        const folder_writer& write);
 
+/// Returns why the node must not start: a restore was interrupted, or the node would not use its data. Empty if it may.
+[[nodiscard]] std::string objection_to_restored_data(const node_config& node);
 /// Moves restored data to where the node's replica keeps its objects. Does nothing if there is none. Returns what
 /// prevents that, as text for users. Empty: nothing.
 [[nodiscard]] std::string place_restored_data(const node_config& node);

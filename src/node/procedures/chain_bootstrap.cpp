@@ -16,19 +16,13 @@ bool on(const chain_list& list, std::uint64_t incarnation) {
   return std::find(list.begin(), list.end(), incarnation) != list.end();
 }
 
+node_run own_run_of(const bootstrap_config& config) {
+  return {config.self, config.name, config.voter_port, config.expect, {}, 0, true, config.uses_leases, config.restored};
+}
+
 }  // namespace
 
-chain_bootstrap::chain_bootstrap(bootstrap_config config)
-    : config_{std::move(config)},
-      table_{node_run{config_.self,
-                      config_.name,
-                      config_.voter_port,
-                      config_.expect,
-                      {},
-                      0,
-                      true,
-                      config_.uses_leases,
-                      config_.restored}} {}
+chain_bootstrap::chain_bootstrap(bootstrap_config config) : config_{std::move(config)}, table_{own_run_of(config_)} {}
 
 void chain_bootstrap::observe(const std::vector<membership::member>& others, time_point now) {
   table_.learn(others);
@@ -60,7 +54,18 @@ void chain_bootstrap::belong(std::uint64_t genesis, time_point now) {
 
 void chain_bootstrap::replace(std::uint64_t genesis, time_point now) {
   own_ = genesis;
+  private_name_ = is_private() ? genesis : 0;
   settle_address();
+  refresh_self();
+  decide(now);
+}
+
+void chain_bootstrap::share(std::uint64_t genesis, std::size_t expect, std::uint16_t voter_port, time_point now) {
+  config_.expect = expect;
+  config_.voter_port = voter_port;
+  config_.restored = 0;
+  table_ = replica_table{own_run_of(config_)};
+  own_ = genesis;
   refresh_self();
   decide(now);
 }
@@ -92,6 +97,7 @@ membership::tag_map chain_bootstrap::tags() const {
   tags.emplace(node_config::replica_tag,
                to_string(replica_tag{config_.self.at, config_.self.id.incarnation, config_.expect, config_.voter_port,
                                      config_.uses_leases, true, config_.restored}));
+  if (is_private()) return tags;
   if (own_ != 0) {
     tags.emplace(node_config::chain_tag, to_string(chain_tag{{}, own_}));
   } else if (!confirmed_.empty()) {
@@ -108,7 +114,7 @@ std::optional<std::uint64_t> chain_bootstrap::chain() const noexcept {
 }
 
 chain_state chain_bootstrap::state() const noexcept {
-  if (config_.expect == 1 || own_ != 0 || (found_ != 0 && reached_)) return chain_state::formed;
+  if (is_private() || own_ != 0 || (found_ != 0 && reached_)) return chain_state::formed;
   if (conflict_) return chain_state::conflict;
   return confirmed_.empty() ? chain_state::waiting : chain_state::confirming;
 }
@@ -135,8 +141,8 @@ std::vector<const node_run*> chain_bootstrap::single_nodes() const {
 void chain_bootstrap::decide(time_point now) {
   deadline_.reset();
   remark_.clear();
-  if (config_.expect == 1) return;
-  find_chain();
+  if (!is_private() || own_ != 0) find_chain();
+  if (is_private()) return;
   if (!chain() && confirmed_.empty() && config_.expect > 1 && !config_.earlier) {
     if (holders_.empty()) consider_proposals();
     if (confirmed_.empty()) consider_proposing(now);
@@ -175,11 +181,19 @@ void chain_bootstrap::find_chain() {
 /// Returns whether this client uses a lone node that is present. Each run of that node has another genesis.
 bool chain_bootstrap::stay_with_lone_node() {
   if (lone_node_.is_none() || mutant(node_mutation::client_leaves_lone_node)) return false;
-  const auto lone = std::ranges::find_if(table_.runs(), [this](const node_run& one) {
-    return one.present && one.who.id.node == lone_node_ && !one.is_shared();
-  });
+  const auto lone =
+      std::ranges::find_if(table_.runs(), [this](const node_run& one) { return one.who.id.node == lone_node_; });
   if (lone == table_.runs().end()) return false;
+  if (lone->is_shared() && lone->genesis != 0) {
+    if (lone->incarnation() != private_name_) private_name_ = 0;  // it may have joined as a new node
+    found_ = lone->genesis;
+    reached_ = reached_ && private_name_ != 0;
+    lone_node_ = {};
+    beside_lone_node_.clear();
+  }
+  if (!lone->present || lone->is_shared()) return false;
   if (std::exchange(found_, lone->genesis) != lone->genesis) reached_ = false;
+  private_name_ = found_;
   beside_lone_node_ = table_.chains();
   // A restored chain replaces the lone node, whose end this client may not have noticed yet.
   for (const node_run& one : table_.runs()) {
@@ -200,6 +214,7 @@ void chain_bootstrap::choose_chain() {
     if (reached_ && config_.expect != 0) left_.push_back(found_);
     found_ = all.front();
     lone_node_ = singles.empty() ? node_id{} : singles.front()->who.id.node;
+    private_name_ = singles.empty() ? 0 : found_;
     reached_ = false;
   } else if (!is_there && !reached_) {
     if (found_ != 0 && knows_voters_ && voted_ == 0 && confirmed_.empty() && !config_.earlier)
@@ -277,7 +292,7 @@ void chain_bootstrap::consider_proposing(time_point now) {
     return;
   }
   if (!holders_.empty()) {
-    remark_ = holders_.explain();
+    remark_ = holders_.explain(config_.expect, config_.chains);
     last_candidates_.clear();  // the others need `settle` to learn of a change, too
     return;
   }

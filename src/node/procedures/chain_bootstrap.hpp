@@ -27,8 +27,8 @@ struct earlier_chain {
 struct bootstrap_config {
   /// This node's replica: its id in this run, and the address where others reach it (TCP).
   replication::member self;
-  std::uint16_t voter_port = 0;  ///< UDP port of its voter, at the address of `self`; 0 if it expects no others
-  std::size_t expect = 1;        ///< as in `node_config`
+  std::uint16_t voter_port = 0;  ///< UDP port of its voter, at the address of `self`; 0 if its chain is private
+  std::size_t expect = 1;        ///< as in `replica_tag`
   /// How long the known members must stay the same before a node proposes a list, and how long a conflict must last
   /// before it is reported. News needs about two rounds of gossip.
   duration settle = std::chrono::milliseconds{400};
@@ -70,7 +70,8 @@ struct founder {
 /// 8. A node whose directory was part of a chain waits for that chain. No chain is founded while such a node is
 /// present.
 /// 9. A node uses a shared chain that exists, whatever number it expects. It confirms no list beside `data_holders`.
-/// 10. A client stays with a lone node, also through its restarts, if a shared chain appears beside it.
+/// 10. A client stays with a lone node, also through its restarts, if a shared chain appears beside it. It follows
+///     when that node shares its chain.
 ///
 /// So two lists that share a run of a node cannot both lead to a chain: that run would have to confirm both, and vote
 /// for both. Two lists that share none can, if more nodes than expected start in two halves of a network that cannot
@@ -96,6 +97,8 @@ public:
   void belong(std::uint64_t genesis, time_point now);
   /// This node has founded another chain, with this genesis, in place of the one that it belongs to.
   void replace(std::uint64_t genesis, time_point now);
+  /// The private chain of this node is open to other nodes from now on, under this genesis.
+  void share(std::uint64_t genesis, std::size_t expect, std::uint16_t voter_port, time_point now);
   /// A replica of the chain that was found has answered. Before that, the chain is unconfirmed: its nodes may have
   /// failed together before this node learned of them. If so, the chain is dropped. Once reached, it is kept until
   /// another chain is the only one present.
@@ -108,8 +111,12 @@ public:
   /// before that, and if this node belongs to a chain.
   [[nodiscard]] const std::vector<founder>& founders() const noexcept { return founders_; }
   /// Returns the genesis of the chain to use: this node's own, or the one that was found. No value if there is none
-  /// yet, or if this node expects no others.
+  /// yet. The incarnation of its node stands for the genesis of a private chain.
   [[nodiscard]] std::optional<std::uint64_t> chain() const noexcept;
+  /// Returns what `chain` returned while that chain was private. 0 if this node did not use it then.
+  [[nodiscard]] std::uint64_t private_name() const noexcept { return private_name_; }
+  [[nodiscard]] bool is_private() const noexcept { return config_.expect == 1; }
+  [[nodiscard]] bool knows_shared_chain() const { return !table_.chains().empty(); }
   [[nodiscard]] bool belongs() const noexcept { return own_ != 0; }
   /// Returns true if this node waits for the voters of its chain, and has found no other chain.
   [[nodiscard]] bool waits_for_own_chain() const noexcept { return config_.earlier && own_ == 0 && found_ == 0; }
@@ -170,6 +177,7 @@ private:
   std::uint64_t found_ = 0;  ///< genesis of a chain that other nodes belong to; 0: none
   node_id lone_node_;        ///< set if that chain is a node which expects no others
   std::vector<std::uint64_t> beside_lone_node_;  ///< geneses of the shared chains when that node was last present
+  std::uint64_t private_name_ = 0;
   bool reached_ = false;
   bool knows_voters_ = false;
   std::vector<std::uint64_t> left_;  ///< geneses of the chains that this node has used before `found_`

@@ -31,6 +31,7 @@ bool is_bound(const chain_bootstrap& chain) noexcept {
 /// Whether the client's view is of the chain that the node's register or directory knows.
 bool is_of_own_chain(const node_facts& facts) noexcept {
   if (facts.replica.disk_failed) return true;  // the replica follows no views any more
+  if (facts.is_private) return true;
   const std::uint64_t stored =
       std::max(facts.votes.epoch, facts.replica.restored != 0 ? 0 : facts.replica.stored_epoch);
   const std::uint64_t known = facts.replica.view.epoch != 0 ? facts.replica.view.epoch : stored;
@@ -44,47 +45,31 @@ void chain_contact::on_reply(const node_reply& reply) noexcept {
 }
 
 bool chain_contact::update(node_step& step, const formation& chain) {
-  if (step.settings.expect == 1) {
-    start_single_node_chain(step);
-    return false;
-  }
+  if (step.facts.is_private && !step.is_chain_replica()) return false;  // a refused client would pause
   // A node whose tag was out of date has led the client to another chain.
   const bool has_both_views = step.facts.replica.view.epoch != 0 && step.facts.client_view.epoch != 0;
   if (has_both_views && chain.bootstrap().belongs() && !is_of_own_chain(step.facts)) disconnect(step);
   connect(step, chain.bootstrap());
   if (!client_) return false;
-  // The epochs of a lone node jump at each start.
-  if (step.settings.has_register() || !step.facts.client_view.voters.empty()) bind_client(step, chain.bootstrap());
-  if (step.settings.has_register()) pass_on_voters(step, chain);
+  if (step.facts.is_private) return !std::exchange(client_->has_answer, true);
+  // The epochs of a private chain jump at each start.
+  const std::size_t private_voters = chain.bootstrap().private_name() == 0 ? 0 : 1;
+  if (step.settings.has_replica() || step.facts.client_view.voters.size() > private_voters)
+    bind_client(step, chain.bootstrap());
+  if (step.settings.has_replica()) pass_on_voters(step, chain);
   return probe(step);
-}
-
-void chain_contact::start_single_node_chain(node_step& step) {
-  const replication::replica_status& here = step.facts.replica;
-  if (!client_) {
-    replication::view alone;
-    alone.chain = step.settings.chain;
-    alone.epoch = replication::first_epoch_alone(step.facts.time_of_day, here.stored_epoch, here.self.incarnation,
-                                                 random_.next());
-    alone.replicas = {{here.self, step.published(step.facts.replica_at)}};
-    alone.readers = {here.self};
-    start_client(step, 0, {reached_from_here(step.facts.replica_at)});
-    step.act(action::adopt_view{{ticket::owner::contact, clients_}, std::move(alone)});
-  }
-  const auto adoption = std::exchange(client_->reply, std::nullopt);
-  if (adoption && *adoption) step.out.stop = *adoption;
-  if (adoption && !*adoption) client_->has_answer = true;
 }
 
 void chain_contact::connect(node_step& step, const chain_bootstrap& chain) {
   const auto genesis = chain.chain();
+  if (client_ && genesis && client_->genesis == chain.private_name()) client_->genesis = *genesis;
   if (client_ && client_->genesis != genesis) disconnect(step);
   std::vector<endpoint> contacts;
   for (const replication::member& each : chain.reachable())
     contacts.push_back(each.id.node == step.settings.id ? reached_from_here(step.facts.replica_at) : each.at);
   if (contacts.size() > replication::view_replicas_max) contacts.resize(replication::view_replicas_max);
   if (!genesis || contacts.empty()) return;
-  // A client does not look for another view than that of a single node, even if that node has another address now.
+  // The view of a lone node up to 0.3 never changes, even if that node has another address now.
   if (client_ && client_->contacts != contacts && step.facts.client_view.leases == replication::lease_mode::endless &&
       step.facts.client_view.epoch != 0)
     disconnect(step);
@@ -174,13 +159,13 @@ void chain_contact::serve(node_step& step, const formation& chain) {
 
 void chain_contact::begin_serving(node_step& step) {
   const replication::replica_status& here = step.facts.replica;
-  const replication::view& chain = step.settings.expect == 1 ? here.view : step.newest_view();
+  const replication::view& chain = step.newest_view();
   const replication::role role = role_in(chain, here.self);
   client_->is_serving = true;
   client_->uses_own_replica = step.settings.has_replica() && !here.disk_failed;
   client_->reported_epoch = chain.epoch;
   step.act(action::serve_calls{client_->uses_own_replica});
-  if (step.settings.has_register() && chain.leases != step.settings.leases)
+  if (step.settings.has_replica() && chain.leases != step.settings.leases)
     step.log(log_level::warning, std::string{"the chain was founded "} +
                                      (chain.leases == replication::lease_mode::none ? "without" : "with") +
                                      " leases, and stays so: the setting `leases` of this node has no effect");

@@ -4,7 +4,6 @@
 #include <optional>
 #include <vector>
 
-#include "base/random.hpp"
 #include "node/node_step.hpp"
 #include "node/procedures/formation.hpp"
 
@@ -14,8 +13,6 @@ namespace artillery::detail {
 /// are served. The client and the replica of a node always use the same chain.
 class chain_contact {
 public:
-  explicit chain_contact(random draws) noexcept : random_{draws} {}
-
   /// Returns true if a replica of the chain has answered for the first time.
   [[nodiscard]] bool update(node_step& step, const formation& chain);
   /// Starts to serve calls if that is due, and reports changes of the view.
@@ -35,7 +32,7 @@ private:
     std::uint64_t genesis = 0;
     std::vector<endpoint> contacts{};
     std::optional<std::uint64_t> bound_at{};  ///< epoch of the last `action::bind_client`
-    std::optional<std::error_code> reply{};   ///< to the probe, or to the adoption of a view of this node alone
+    std::optional<std::error_code> reply{};   ///< to the probe
     bool is_probing = false;
     bool has_answer = false;
     bool is_serving = false;
@@ -44,7 +41,6 @@ private:
     std::uint64_t followed_epoch = 0;  ///< of the view whose voters were last named to the register
   };
 
-  void start_single_node_chain(node_step& step);
   void connect(node_step& step, const chain_bootstrap& chain);
   void start_client(node_step& step, std::uint64_t genesis, std::vector<endpoint> contacts);
   void bind_client(node_step& step, const chain_bootstrap& chain);
@@ -52,7 +48,6 @@ private:
   void pass_on_voters(node_step& step, const formation& chain);
   void begin_serving(node_step& step);
 
-  random random_;
   std::optional<client_state> client_;
   std::uint64_t clients_ = 0;                       ///< number of clients that were started
   std::vector<replication::voter_address> voters_;  ///< as last passed to `action::use_voters`

@@ -49,7 +49,7 @@ force_procedure::progress force_procedure::update(node_step& step, bool belongs,
 }
 
 std::error_code force_procedure::objection_to(const force_call& call, const node_step& step, bool belongs) const {
-  if (!step.settings.has_register()) return errc::not_serving;
+  if (!step.settings.has_replica() || step.facts.is_private) return errc::not_serving;
   if (may_lack_key(call, step)) return errc::unknown_key;
   if (!takes_any_copy(call, step) && !step.has_restarted() && !(belongs && step.is_chain_replica()))
     return errc::not_serving;

@@ -28,18 +28,26 @@ std::optional<earlier_chain> find_earlier_chain(const node_facts& facts, std::ui
   return earlier_chain{stored_genesis, stored_genesis != 0 && data.last != 0};
 }
 
+/// In a tag, `expect` 1 stands for a private chain.
+std::size_t shared_expect(const node_settings& settings) noexcept {
+  return settings.expect == 1 ? 2 : settings.expect;
+}
+
 bootstrap_config bootstrap_config_of(const node_step& step, std::uint64_t stored_genesis) {
   const node_facts& facts = step.facts;
   bootstrap_config config;
   config.self = {{step.settings.id, facts.replica.self.incarnation}, step.published(facts.replica_at)};
-  config.voter_port = facts.voter_at.port();
-  config.expect = step.settings.expect;
+  config.voter_port = facts.is_private ? std::uint16_t{0} : facts.voter_at.port();
+  config.expect = facts.is_private ? 1 : shared_expect(step.settings);
   config.settle = step.settings.settle;
   config.uses_leases = step.settings.leases != replication::lease_mode::none;
   config.name = facts.self.name;
   config.chains = step.settings.chains;
   config.restored = replication::backup_mark(facts.replica.restored, facts.replica.last);
-  if (step.settings.has_register()) config.earlier = find_earlier_chain(facts, stored_genesis);
+  if (!step.settings.has_replica() || facts.is_private) return config;
+  config.earlier = find_earlier_chain(facts, stored_genesis);
+  if (!config.earlier && step.settings.expect == 1)  // it must not found a chain of two
+    config.earlier = earlier_chain{facts.votes.voted_genesis, facts.votes.voted_genesis != 0};
   return config;
 }
 
@@ -51,9 +59,14 @@ formation::formation(const node_step& step, const joined_chain& joined)
       stored_genesis_{former_cluster_.empty() ? joined.genesis : 0} {}
 
 void formation::update(node_step& step) {
-  if (step.settings.expect == 1) return watch_founders(step);
+  if (bootstrap_.is_private() && !step.facts.is_private)
+    bootstrap_.share(step.facts.votes.voted_genesis, shared_expect(step.settings), step.facts.voter_at.port(),
+                     step.now);
   bootstrap_.observe(step.facts.members, step.now);
-  if (step.settings.has_register()) {
+  watch_founders(step);
+  if (step.facts.is_private) {
+    bootstrap_.belong(step.facts.replica.self.incarnation, step.now);  // as its clients name the chain
+  } else if (step.settings.has_replica()) {
     follow_register(step);
     if (const auto result = std::exchange(founding_result_, std::nullopt)) end_founding(*result, step);
     found(step);
@@ -66,8 +79,8 @@ void formation::update(node_step& step) {
 /// publishes that only while they wait, and keeps looking meanwhile.
 void formation::watch_founders(node_step& step) {
   const node_facts& facts = step.facts;
-  publishes_empty_ =
-      facts.replica.last == 0 && !facts.has_unused_data && std::ranges::any_of(facts.members, wants_to_found);
+  publishes_empty_ = facts.is_private && facts.replica.last == 0 && !facts.has_unused_data &&
+                     std::ranges::any_of(facts.members, wants_to_found);
   if (publishes_empty_) step.wake_at(step.now + step.settings.settle / 2);
 }
 
@@ -139,7 +152,7 @@ void formation::end_founding(std::error_code error, node_step& step) {
 void formation::store_genesis(node_step& step) {
   const std::uint64_t genesis = bootstrap_.chain().value_or(0);
   const bool is_known = has_reached_ && genesis != 0 && !bootstrap_.is_unconfirmed();
-  if (!is_known || !step.settings.has_directory || !step.settings.has_register()) return;
+  if (!is_known || !step.settings.has_directory || !step.settings.has_replica() || step.facts.is_private) return;
   if (std::exchange(stored_genesis_, genesis) != genesis) step.act(action::store_genesis{genesis});
 }
 
@@ -151,7 +164,7 @@ membership::tag_map formation::tags(const node_step& step) const {
   auto tag = text == tags.end() ? std::nullopt : parse_replica_tag(text->second);
   if (!tag) return tags;
   tag->is_empty = publishes_empty_;
-  tag->keeps_vote = step.settings.has_directory || !step.settings.has_register();
+  tag->keeps_vote = step.settings.has_directory || step.facts.is_private;
   // A replica starts with the incarnation on its disk, and gives it up if its copy does not count. Only the new one
   // shows the other nodes that the replica which the view lists is gone.
   const bool knows_chain = bootstrap_.belongs() || step.facts.replica.view.epoch != 0;

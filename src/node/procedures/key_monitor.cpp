@@ -11,7 +11,7 @@ namespace artillery::detail {
 
 void key_monitor::update(node_step& step) {
   if (step.facts.keys) follow_decisions(*step.facts.keys, step);
-  if (step.settings.has_register()) keep_out_of_chain(step);
+  if (step.settings.has_replica()) keep_out_of_chain(step);
 }
 
 void key_monitor::follow_decisions(const member_keys& own, node_step& step) {

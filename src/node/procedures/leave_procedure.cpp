@@ -73,7 +73,7 @@ void leave_procedure::update(node_step& step) {
 
 departure_facts leave_procedure::facts_of(const node_step& step) const {
   departure_facts facts;
-  if (!step.settings.has_register()) return facts;
+  if (step.facts.is_private || !step.settings.has_replica()) return facts;  // no node can take over
   const replication::replica_status& here = step.facts.replica;
   const chain_lives& lives = step.lives;
   facts.has_copy = step.is_chain_replica();
@@ -126,7 +126,7 @@ void leave_procedure::decide(node_step& step) {
 std::vector<node_id> leave_procedure::find_log_heirs(const departure_facts& facts, node_step& step) {
   // The only copy is not complete during a long call of its machine.
   const replication::replica_status& own = step.facts.replica;
-  if (step.settings.has_register() && (runs_log(own) || own.has_log_entries)) request_->has_log = true;
+  if (!step.facts.is_private && (runs_log(own) || own.has_log_entries)) request_->has_log = true;
   if (!request_->has_log) return {};
   std::set<node_id> all{facts.newcomers.begin(), facts.newcomers.end()};
   for (const replication::member& each : step.newest_view().replicas) all.insert(each.id.node);
@@ -178,8 +178,7 @@ void leave_procedure::abort_leave(node_step& step) {
 /// Leaves now, without waiting for others to have the data. The others drop the replica when they learn that the node
 /// leaves. A retired replica then notifies the tail, which need not wait for its lease to end.
 void leave_procedure::go(node_step& step) {
-  const bool is_listed =
-      step.settings.has_register() && step.is_chain_replica() && step.facts.replica.view.replicas.size() > 1;
+  const bool is_listed = step.is_chain_replica() && step.facts.replica.view.replicas.size() > 1;
   going_ = going{step.now + going_max, step.now};
   if (is_listed || request_->decision.has_asked()) {
     step.act(action::retire{});

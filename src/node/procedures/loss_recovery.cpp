@@ -20,7 +20,7 @@ constexpr duration return_max = std::chrono::seconds{10};
 constexpr ticket of_recovery{ticket::owner::recovery};
 
 bool may_return_empty(const lost_copies& lost, const node_step& step) noexcept {
-  return step.settings.has_register() && lost.gone.empty() && lost.unseen.empty() &&
+  return step.settings.has_replica() && lost.gone.empty() && lost.unseen.empty() &&
          step.facts.replica.view.storage == replication::storage_mode::memory;
 }
 
@@ -61,7 +61,7 @@ void loss_recovery::update(node_step& step, bool has_chain) {
 void loss_recovery::ask(const lost_copies& lost, node_step& step) {
   if (loss_.conflict && may_return_empty(lost, step)) return ask_for_copies(step);
   inquiry_ = inquiry{step.newest_view().epoch};
-  if (!loss_.conflict && step.settings.has_register()) return step.act(action::read_register{of_recovery});
+  if (!loss_.conflict && step.settings.has_replica()) return step.act(action::read_register{of_recovery});
   step.act(action::probe_chain{of_recovery, loss_answer_timeout});
 }
 
@@ -85,7 +85,7 @@ void loss_recovery::handle_reply(const inquiry& asked, const lost_copies& lost, 
     return handle_copies(answers, step);
   }
   const bool is_confirmed =
-      step.settings.has_register() ? !reply.error && reply.view.epoch == asked.epoch : reply.error == errc::timed_out;
+      step.settings.has_replica() ? !reply.error && reply.view.epoch == asked.epoch : reply.error == errc::timed_out;
   if (!is_confirmed || loss_.conflict) return;
   if (may_return_empty(lost, step)) return ask_for_copies(step);
   loss_.conflict.emplace();

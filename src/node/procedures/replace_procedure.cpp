@@ -50,7 +50,7 @@ void replace_procedure::update(node_step& step, bool is_serving) {
 
 void replace_procedure::advance(replacement& one, node_step& step, bool is_serving) {
   if (one.reached == stage::find_voter) {
-    if (!step.settings.has_register() || !is_serving) return end(one, errc::not_serving, step);
+    if (!step.settings.has_replica() || step.facts.is_private || !is_serving) return end(one, errc::not_serving, step);
     if (!may_lose_log(one, step)) return replace_vote(one, step);
     if (!one.census.has_reply() || !step.has_reached(one.until)) return;
     step.log(log_level::error, std::string{last_log_stays_advice});

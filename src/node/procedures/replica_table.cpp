@@ -58,7 +58,7 @@ void replica_table::learn_one(const membership::member& other) {
     one.genesis = said->genesis;
     one.waits = said->waits;
   }
-  // A node that expects no others publishes no genesis. Each of its runs is a chain.
+  // The node of a private chain publishes no genesis.
   if (one.expect == 1) one.genesis = one.incarnation();
   const bool shares_machine_only = tag->at.is_loopback() != self_.who.at.is_loopback();
   one.is_out_of_reach =
@@ -174,7 +174,10 @@ std::string replica_table::other_expectations() const {
     differ_in_leases = true;
   }
   if (text.empty()) return text;
-  return text + ": give all nodes of the chain the same `expect`" + (differ_in_leases ? " and `leases`" : "");
+  const bool has_lone = std::ranges::any_of(runs_, [](const node_run& one) { return one.present && !one.is_shared(); });
+  return text + ": give all nodes of the chain the same `expect`" + (differ_in_leases ? " and `leases`" : "") +
+         (has_lone ? ", or run `artillery chain resize " + std::to_string(self_.expect) + "` at a node that expects 1"
+                   : "");
 }
 
 std::string replica_table::names_of(const std::vector<node_id>& all) const {

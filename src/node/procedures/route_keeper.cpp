@@ -16,12 +16,13 @@ constexpr std::size_t blocked_voters_max = 64;
 }  // namespace
 
 std::optional<endpoint> route_keeper::update(node_step& step) {
-  const endpoint at = step.published(step.facts.replica_at);
+  const endpoint published = step.published(step.facts.replica_at);
+  const endpoint at = step.facts.is_private ? reached_from_here(published) : published;  // it needs no network
   const bool has_replica = step.settings.has_replica() && !step.facts.replica.disk_failed;
   const bool has_moved = has_replica && !at.is_any() && std::exchange(replica_at_, at) != at;
   if (has_moved) step.act(action::move_replica{at});
   follow_detours(step);
-  if (step.settings.has_register()) locate_voters(step);
+  if (step.settings.has_replica()) locate_voters(step);
   for (const node_id& each : std::exchange(to_report_, {}))
     step.log(log_level::warning, explain_relayed_votes(each, step));
   return has_moved ? std::optional{at} : std::nullopt;
@@ -35,7 +36,7 @@ void route_keeper::follow_detours(node_step& step) {
   for (const membership::member& each : step.facts.members) {
     if (!each.reached_at.is_none()) detours.emplace_back(each.at.with_port(0), each.reached_at.with_port(0));
   }
-  if (step.settings.has_register()) {
+  if (step.settings.has_replica()) {
     for (const replication::member& each : step.facts.replica.view.replicas) {
       const auto at = step.lives.replica_at(each.id.node);
       if (at && *at != each.at) detours.emplace_back(each.at, *at);

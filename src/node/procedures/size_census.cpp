@@ -27,7 +27,7 @@ size_answer size_answer_of(const node_step& step) {
   return {.known = {step.genesis, step.known_size},
           .epoch = is_current ? here.view.epoch : 0,
           .replicas_min = step.settings.replicas_min,
-          .can_host = step.settings.has_register() && !here.disk_failed && !step.is_leaving,
+          .can_host = step.settings.has_replica() && !here.disk_failed && !step.is_leaving,
           .is_sound = !here.is_storage_blocked(),
           .is_durable = step.settings.stores_objects,
           .has_log = here.machine == replication::machine_state::complete,

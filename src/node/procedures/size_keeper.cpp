@@ -33,10 +33,11 @@ void size_keeper::update(node_step& step, std::uint64_t genesis) {
   if ((genesis != 0 && genesis != known_.genesis) || mutant(node_mutation::forgets_size)) known_ = {genesis, {}};
   if (genesis != 0) known_.size = newest_size(known_.size, step.facts);
   describe(step);
-  if (!step.settings.has_register()) return;
+  if (!step.settings.has_replica()) return;
   if (std::exchange(wanted_, step.size()).value_or(step.settings.expect) != step.size())
     step.act(action::want_replicas{step.size()});
-  const bool needs_file = step.settings.has_directory && (known_.size.serial != 0 || stored_.size.serial != 0);
+  const bool needs_file =
+      step.settings.has_directory && !step.facts.is_private && (known_.size.serial != 0 || stored_.size.serial != 0);
   if (needs_file && std::exchange(stored_, known_) != known_) step.act(action::store_size{known_});
   write_back(step);
 }

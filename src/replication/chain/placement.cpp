@@ -23,7 +23,7 @@ view_transition placement::adopt(const chosen_view& chosen, const own_past& past
   adopted_at_ = now;
   tail_opened_ = false;
 
-  const bool has_lost = from.before.epoch == 0 && has_lost_copy(past.last);
+  const bool has_lost = from.before.epoch == 0 && !private_ && has_lost_copy(past.last);
   if (has_lost || may_resume(past)) passive_ = false;
   const auto own = std::find_if(view_.replicas.begin(), view_.replicas.end(),
                                 [&](const member& m) { return same_replica(m.id, self_); });
@@ -112,6 +112,7 @@ void placement::hash(detail::state_hash& into, time_point now, hash_scope scope)
   into.add(view_.epoch).add(position_).add(managed_).add(removed_).add(has_moved_).add(tail_opened_);
   if (scope.views) into.add(adopted_at_, now).add(has_served_).add(former_);
   if (scope.disks) into.add(passive_);
+  if (private_) into.add(private_);
 }
 
 /// Whether its first view lists this process under the name of an earlier one, and it does not hold all that the
@@ -131,8 +132,8 @@ bool placement::has_lost_copy(const version& last) const noexcept {
 bool placement::may_resume(const own_past& past) const noexcept {
   // In the first epoch, nothing was written that this replica might have forgotten.
   if (is_new_chain() && past.last.seq == 0) return true;
-  // A chain of this replica alone, which no authority decides on, has no other that might serve.
-  if (!managed_ && has_one_replica()) return true;
+  // A chain of this replica alone, which no other process decides on, has no other that might serve.
+  if ((!managed_ || private_) && has_one_replica()) return true;
   if (mutant(mutation::resumes_its_epoch) && view_.epoch == past.kept_epoch) return true;
   if (mutant(mutation::restarted_takes_part) && view_.epoch > past.kept_epoch) return true;
   // Otherwise only in the view that this process proposed for its restart.

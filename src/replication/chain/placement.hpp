@@ -61,6 +61,8 @@ public:
 
   /// An authority decides on the view from now on.
   void follow_authority() noexcept { managed_ = true; }
+  /// See `core::use_private_register`.
+  void set_private(bool is_private) noexcept { private_ = is_private; }
   [[nodiscard]] view_transition adopt(const chosen_view& chosen, const own_past& past, time_point now);
   void forget_view();
   void note_tail_opened() noexcept { tail_opened_ = true; }
@@ -73,6 +75,7 @@ public:
   /// The epoch that this replica puts into its frames.
   [[nodiscard]] std::uint64_t epoch() const noexcept { return is_replica() || wants_feed() ? view_.epoch : 0; }
   [[nodiscard]] bool is_managed() const noexcept { return managed_; }
+  [[nodiscard]] bool is_private() const noexcept { return private_; }
   /// Whether the authority may change the view.
   [[nodiscard]] bool follows_views() const noexcept { return managed_ && view_.leases != lease_mode::endless; }
   /// Whether nothing may be written yet. A process that restarted now could not tell that it had held data.
@@ -156,6 +159,7 @@ private:
   bool begins_empty_ = false;  // `begins_empty_chain(view_)`
   bool tail_opened_ = false;
   bool managed_ = false;
+  bool private_ = false;
 
   bool passive_ = false;
   bool removed_ = false;

@@ -90,6 +90,8 @@ bool peer_table::shows_new_chain(const welcome& message, const endpoint& at, con
   });
   // A lone node that has lost the end of its log keeps its name, and may draw a lower epoch.
   const bool went_back = view_.replicas.size() == 1 && is_timed_epoch(message.epoch) && message.epoch < view_.epoch;
+  const bool is_only_voter = view_.voters.size() == 1 && client_address_of(view_.replicas.front(), config) == at;
+  if (went_back && is_only_voter && !chain_epoch_ && !are_of_one_chain(message.epoch, view_.epoch)) return true;
   return view_.leases == lease_mode::endless && message.epoch <= view_.epoch && (!is_listed || went_back);
 }
 

@@ -48,4 +48,8 @@ std::uint64_t first_epoch_alone(std::uint64_t time, std::uint64_t stored, std::u
   return can_be_timed(stored + 1, later) ? timed_epoch(later, 0, drawn) : first_epoch_of(generation_of(stored), drawn);
 }
 
+std::uint64_t first_private_epoch(std::uint64_t time, std::uint64_t stored, std::uint64_t incarnation) noexcept {
+  return first_epoch_alone(time, stored, incarnation, time << (64U - epoch_drawn_bits) | (time & epoch_drawn_mask));
+}
+
 }  // namespace artillery::replication

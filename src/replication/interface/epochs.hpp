@@ -27,6 +27,11 @@ namespace artillery::replication {
 [[nodiscard]] std::uint64_t first_epoch_alone(std::uint64_t time, std::uint64_t stored, std::uint64_t incarnation,
                                               std::uint64_t drawn) noexcept;
 
+/// Like `first_epoch_alone`, with the exact time in place of random bits. So the epoch also rises if a node without a
+/// log restarts within a second. Its clients ignore a view with a lower epoch.
+[[nodiscard]] std::uint64_t first_private_epoch(std::uint64_t time, std::uint64_t stored,
+                                                std::uint64_t incarnation) noexcept;
+
 /// Returns the incarnation of a replica that starts at this time, in microseconds since 1970. With `drawn`, two nodes
 /// that start in the same microsecond most likely still differ.
 [[nodiscard]] std::uint64_t incarnation_at(std::uint64_t time_of_day, std::uint64_t drawn) noexcept;

@@ -58,7 +58,7 @@ void replica_driver::with_core(time_point now, Function&& function) {
   const std::lock_guard guard{mutex_};
   if (store_.is_detached()) return;
   const step_context at = store_.context(now, sink_);
-  if (has_authority_ && std::exchange(checked_at_, now) != now) check_clock(at);  // once for all frames of a read
+  if (may_have_peers() && std::exchange(checked_at_, now) != now) check_clock(at);  // once for all frames of a read
   function(core_, at);
 }
 
@@ -301,7 +301,7 @@ std::error_code replica_driver::on_start() {
   if (const auto error = begin_store()) return error;
   if (!has_disk()) return listen();
   // After an error, `listen` tries again, and reports it.
-  if (has_authority_ && !open_port()) reading_.emplace(config_, clock::now());
+  if (may_have_peers() && !open_port()) reading_.emplace(config_, clock::now());
   space_.on_news([this] { post_weak([this] { refresh_usage(); }); });
   reads_since_ = clock::now();
   read_disk();
@@ -334,7 +334,10 @@ std::error_code replica_driver::listen() {
 
 void replica_driver::follow_views() {
   is_following_ = true;
-  step([this](core& c, const step_context& at) { c.start(reached_at(), at); });
+  step([this](core& c, const step_context& at) {
+    if (is_private_) c.use_private_register();
+    c.start(reached_at(), at);
+  });
 }
 
 void replica_driver::on_stop(std::error_code why) {
@@ -476,6 +479,17 @@ void replica_driver::forget_view() {
       c.forget_view(at);
       self.front_.publish(c.serving());
     });
+  });
+}
+
+void replica_driver::share_register(std::function<void()> done) {
+  submit(shared(), [done = std::move(done)](replica_driver& self) {
+    self.step([&self](core& c, const step_context& at) {
+      self.is_private_ = false;
+      c.share_register(at);
+      self.front_.publish(c.serving());
+    });
+    done();
   });
 }
 
@@ -622,7 +636,7 @@ disk_problem replica_driver::open_disk(chain_disk& disk, store& objects) {
   store& into = engine_.has_engine() ? of_engine : objects;
   return disk.open(options_.directory, {config_.chain, config_.self.node}, into, report, [&] {
     space_.open(options_.directory);
-    const bool may_replace = has_authority_ && (disk.found().was_used || disk_.was_set_aside());
+    const bool may_replace = may_have_peers() && (disk.found().was_used || disk_.was_set_aside());
     const auto report_damage = [this](const std::string& text) { store_.report_damage(text); };
     if (auto damage = engine_.check_for_damage(disk.found().data, may_replace, report_damage)) return damage;
     disk_problem problem = report_saved_data();
@@ -645,7 +659,7 @@ disk_problem replica_driver::report_saved_data() {
 
 void replica_driver::disk_read(const disk_problem& problem) {
   disk_.end_reading(problem);
-  if (problem.code == errc::damaged_data && has_authority_) {
+  if (problem.code == errc::damaged_data && may_have_peers()) {
     if (const auto error = disk_.set_aside(problem)) return stop(error);
     events_.push({event::kind::data_set_aside, 0, {}, 0});
     return read_disk();
@@ -954,7 +968,7 @@ void replica_driver::engine_written(const std::exception_ptr& failure) {
   guard.unlock();
   refresh_usage();  // on a full disk, this also sets the timer for the next try
   if (is_full) return;
-  if (failure && has_authority_ && running() && means_damage(failure)) {
+  if (failure && may_have_peers() && running() && means_damage(failure)) {
     if (!store_.objects().is_damaged()) store_.report_damage("the storage engine is damaged: " + text);
     step([this](core& /*c*/, const step_context& at) {
       store_.objects().note_damage();

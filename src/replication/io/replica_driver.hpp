@@ -64,6 +64,11 @@ public:
   void await_release(detail::completion<run_signature> done) { on_released_ = std::move(done); }
   void retire();
   void stay();
+  /// See `embedding::use_private_register`.
+  void use_private_register() noexcept { is_private_ = true; }
+  void share_register(std::function<void()> done);
+  /// Whether other replicas may have the data, so that a damaged copy can be replaced.
+  [[nodiscard]] bool may_have_peers() const noexcept { return has_authority_ && !is_private_; }
   /// See `core::forget_view`.
   void forget_view();
   void change_address(const endpoint& at);
@@ -235,6 +240,7 @@ private:
   const replica_options options_;
   const std::error_code fault_;
   const bool has_authority_;
+  bool is_private_ = false;
 
   // changed on the strand under the mutex, by `let_go` too
   store_session store_;  // before all members that use the store

@@ -66,6 +66,11 @@ voter_state first_vote(const view& first) {
   return vote;
 }
 
+voter_state private_vote(view first) {
+  if (begins_empty_chain(first)) ++first.epoch;
+  return first_vote(first);
+}
+
 std::optional<view> forced_view(const view& known, const replica_id& survivor, const member& voter, std::uint64_t drawn,
                                 const force_time& when) {
   const auto own = std::find_if(known.replicas.begin(), known.replicas.end(),

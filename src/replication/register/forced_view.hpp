@@ -37,6 +37,9 @@ struct force_findings {
 /// Returns the state of the voter of the chain that begins with `first`.
 [[nodiscard]] voter_state first_vote(const view& first);
 
+/// Returns the vote that founds a register for the only replica of `first`, which may hold data.
+[[nodiscard]] voter_state private_vote(view first);
+
 /// What determines the first epoch of a forced chain.
 struct force_time {
   std::uint64_t time_of_day = 0;  ///< in microseconds since 1970

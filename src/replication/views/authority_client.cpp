@@ -53,7 +53,7 @@ void authority_client::compare_with_heard(const replica_step& step) {
 void authority_client::begin_lease(const replica_step& step) {
   drop_lease(step.now);
   beat_.limit_to(renews_lease(step.place) ? step.place.view().lease : step.config.beat_min);
-  if (step.place.is_managed() && step.place.view().leases == lease_mode::endless)
+  if (step.place.is_managed() && (step.place.view().leases == lease_mode::endless || step.place.is_private()))
     lease_.hold(step.now, duration::max());
   if (renews_lease(step.place)) ask_lease(step);
 }

@@ -58,7 +58,7 @@ public:
     return step.place.view().leases == lease_mode::timed && lease_.until() <= step.now;
   }
   [[nodiscard]] static bool renews_lease(const placement& place) noexcept {
-    return place.is_managed() && place.is_replica() && place.view().leases == lease_mode::timed;
+    return place.is_managed() && !place.is_private() && place.is_replica() && place.view().leases == lease_mode::timed;
   }
   /// Holds a lease that came with a view that never changes.
   void hold_lease(time_point asked_at, duration length) noexcept { lease_.hold(asked_at, length); }

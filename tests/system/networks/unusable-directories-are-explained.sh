@@ -30,7 +30,7 @@ has_written() { call put k 1 --name root >/dev/null 2>&1; }
 within 20 has_written || wrong "an agent does not write"
 end "$last"
 chown -R 65534 "$lab/after-sudo"
-chown 0 "$lab"/after-sudo/alone/log-*
+chown 0 "$lab"/after-sudo/chain/log-*
 refuses 'Permission denied; give this process the right.*chown' 65534 "$lab/after-sudo"
 agent h first --dir "$lab/missing/parent"
 is_up() { call status --name first >/dev/null 2>&1; }

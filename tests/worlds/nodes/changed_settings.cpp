@@ -6,8 +6,6 @@
 #include <string>
 #include <utility>
 
-#include "node/directory_check.hpp"
-#include "node/module_configs.hpp"
 #include "worlds/nodes/node_operator.hpp"
 #include "worlds/nodes/node_process.hpp"
 
@@ -64,9 +62,9 @@ void changed_settings::stage() {
     remove_new_hosts();
   }
   start_new_hosts(0);
-  try_other_folder(*former_.front(), plan_.from == 1 ? plan_.to : 1);
+  if (plan_.from != 1) restart_with(*former_.front(), 1);
   if (!cluster_.checks().violations().empty()) return;
-  plan_.from == 1 ? grow_by_backup() : grow_by_restarts();
+  plan_.from == 1 && random_.chance(1, 4) ? grow_by_backup() : grow_by_restarts();
   for (const auto& group : {former_, added_, {&client_}}) await_witness(group);
   world_.run_for(witness_timeout);
 }
@@ -119,23 +117,9 @@ void changed_settings::restart_former_hosts() {
   await_witness({&client_});
 }
 
-/// A lone node and a node of a shared chain use different folders. If the node refuses, the operator starts it as
-/// before.
-void changed_settings::try_other_folder(machine& at, std::size_t expect) {
+void changed_settings::restart_with(machine& at, std::size_t expect) {
   cluster_.stop(at);
-  const bool has_writes = at.directory.log->last().seq != 0;
-  const detail::directory_contents found{.has_lone_data = has_writes && plan_.from == 1,
-                                         .has_shared_data = has_writes && plan_.from != 1,
-                                         .was_in_chain = at.directory.genesis != 0};
   at.config.expect = expect;
-  if (detail::objection_to_directory(detail::settings_of(at.config), found, at.config.directory).empty()) {
-    auto unused = std::exchange(at.directory.log, nullptr);
-    cluster_.start(at);
-    read_for(mistake_lasts);
-    cluster_.kill(at, false);
-    at.directory.log = std::move(unused);
-  }
-  at.config.expect = plan_.from;
   cluster_.start(at);
   await_witness({&at, &client_});
 }
@@ -162,12 +146,7 @@ void changed_settings::grow_by_backup() {
 }
 
 void changed_settings::grow_by_restarts() {
-  for (machine* each : former_) {
-    cluster_.stop(*each);
-    each->config.expect = plan_.to;
-    cluster_.start(*each);
-    await_witness({each});
-  }
+  for (machine* each : former_) restart_with(*each, plan_.to);
   const time_point until = world_.now() + growth_timeout;
   while (cluster_.checks().newest_view().voters.size() < plan_.to) {
     if (world_.now() >= until) return cluster_.checks().fail("the advice does not add the votes of the new nodes");

@@ -35,7 +35,7 @@ private:
   void found_chain_apart();
   void remove_new_hosts();
   void restart_former_hosts();
-  void try_other_folder(machine& at, std::size_t expect);
+  void restart_with(machine& at, std::size_t expect);
   void grow_by_backup();
   void grow_by_restarts();
 

@@ -44,7 +44,12 @@ void node_checks::fail(const std::string& what) {
 // --- histories ---
 
 void node_checks::on_action(const machine& at, const detail::node_action& what) {
-  if (std::holds_alternative<detail::action::found_register>(what) && at.directory.was_in_chain)
+  const auto* own = std::get_if<detail::action::found_private_register>(&what);
+  if (own != nullptr) {
+    breaks_.insert(own->first.epoch);
+    private_until_ = std::max(private_until_, own->first.epoch);
+  }
+  if ((own != nullptr || std::holds_alternative<detail::action::found_register>(what)) && at.directory.was_in_chain)
     fail(at.config.name + " founds a chain, though its directory was part of one");
 }
 
@@ -136,9 +141,7 @@ bool node_checks::is_rolled_back(std::uint64_t epoch) const {
   return std::any_of(rolled_back_.begin(), rolled_back_.end(), [&](auto one) { return are_of_one_chain(one, epoch); });
 }
 
-/// A node that is a chain of its own begins another chain at each start.
 bool node_checks::is_one_history(std::uint64_t one, std::uint64_t other) const {
-  if (machines_.front().config.expect == 1) return one == other;
   const auto next = breaks_.upper_bound(std::min(one, other));
   const bool has_break = next != breaks_.end() && *next <= std::max(one, other);
   return are_of_one_chain(one, other) && !has_break && !is_rolled_back(one);
@@ -201,7 +204,7 @@ void node_checks::check_order(const answered_call& earlier, const answered_call&
 void node_checks::on_changes(const replication::version& from, const std::vector<replication::change>& changes,
                              const replication::version& to) {
   if (has_lost_table_) return;
-  if (!are_of_one_chain(from.epoch, to.epoch) && machines_.front().config.expect != 1)
+  if (!are_of_one_chain(from.epoch, to.epoch) && from.epoch >= private_until_)
     fail("a watch at " + text_of_version(from) + " continues in another chain, at " + text_of_version(to));
   watched step{from, to, {}};
   for (const replication::change& each : changes) step.changes.insert(each.version);

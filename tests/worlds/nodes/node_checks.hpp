@@ -111,6 +111,7 @@ private:
   std::map<std::uint64_t, replication::view> views_;
   std::map<std::uint64_t, time_point> chains_;  ///< when each chain was first seen, by its epoch then
   std::set<std::uint64_t> breaks_;              ///< first epochs of histories within a chain
+  std::uint64_t private_until_ = 0;             ///< the last start of a private chain; its epochs jump at each start
   std::set<std::uint64_t> rolled_back_;         ///< an epoch of each chain with a vote that was rolled back
   std::set<node_id> asked_to_restart_;
   time_point partition_until_{};

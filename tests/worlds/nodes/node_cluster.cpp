@@ -80,7 +80,8 @@ void node_cluster::start(machine& at) {
 }
 
 void node_cluster::on_event(machine& at, const node_event& what) {
-  if (std::holds_alternative<chain_formed>(what) && at.config.expect > 1) at.directory.was_in_chain = true;
+  const bool serves = std::holds_alternative<chain_formed>(what) || std::holds_alternative<chain_changed>(what);
+  if (serves && at.config.expect != 0 && !at.process->modules().is_private()) at.directory.was_in_chain = true;
   const auto* event = std::get_if<replication::event>(&what);
   if (event == nullptr || event->what != replication::event::kind::serving) return;
   const replication::replica_status here = at.process->modules().replica()->core().status();
@@ -172,6 +173,7 @@ void node_cluster::restore(machine& at, const replica_disk& source) {
       std::chrono::floor<std::chrono::microseconds>(world_.wall_clock(at.index).time_since_epoch());
   const auto incarnation = replication::incarnation_at(static_cast<std::uint64_t>(time_of_day.count()), random_.next());
   simulated_directory made;
+  made.has_backup = true;
   made.log = at.new_log({}, nullptr, incarnation, random_.next(), std::chrono::milliseconds{1});
   for (const replication::kept_item& each : restored_items(source, incarnation)) made.log->write(each, {});
   made.log->synced(world_.now());

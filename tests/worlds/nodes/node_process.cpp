@@ -6,6 +6,7 @@
 #include "base/assert.hpp"
 #include "node/module_configs.hpp"
 #include "replication/interface/sizes.hpp"
+#include "replication/register/forced_view.hpp"
 
 namespace artillery::sim {
 
@@ -255,14 +256,6 @@ void node_process::perform(const action::cancel_retire& /*what*/) {
   });
 }
 
-void node_process::perform(const action::adopt_view& what) {
-  const std::uint64_t id = modules_.expect_reply(reply_to(what.reply));
-  modules_.with_replica([this, id, alone = what.alone](replication::core& replica, const step_context& step) {
-    replica.adopt(replica.fit_to_disk(alone), duration::max(), step.now, step);
-    modules_.reply(id, {});
-  });
-}
-
 void node_process::perform(const action::change_view& what) {
   const std::uint64_t id = modules_.expect_reply(reply_to(what.reply));
   modules_.with_replica([id, what](replication::core& replica, const step_context& step) {
@@ -281,6 +274,12 @@ void node_process::perform(const action::found_register& what) {
   modules_.with_register([what](quorum_core& voters, time_point now, auto& out) {
     voters.use_voters(what.voters, now, out);
     ARTILLERY_INVARIANT(!voters.found(what.first, what.time_of_day, now, out));
+  });
+}
+
+void node_process::perform(const action::found_private_register& what) {
+  modules_.with_register([what](quorum_core& voters, time_point now, auto& out) {
+    voters.vote(replication::private_vote(what.first), {}, now, out);
   });
 }
 
@@ -325,6 +324,7 @@ void node_process::perform(const action::force_from_copy& what) {
 
 void node_process::perform(const action::store_genesis& what) {
   machine_.directory.genesis = what.genesis;
+  machine_.directory.is_marked = false;
   if (what.reply) modules_.reply(modules_.expect_reply(reply_to(what.reply)), {});
 }
 

@@ -78,7 +78,8 @@ private:
   void perform(const detail::action::hint& what);
   void perform(const detail::action::retire& what);
   void perform(const detail::action::cancel_retire& what);
-  void perform(const detail::action::adopt_view& what);
+  void perform(const detail::action::found_private_register& what);
+  void perform(const detail::action::share_register& what) { modules_.share_register(reply_to(what.reply)); }
   void perform(const detail::action::change_view& what);
   void perform(const detail::action::locate_voters& what);
   void perform(const detail::action::found_register& what);

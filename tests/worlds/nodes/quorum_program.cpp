@@ -32,7 +32,7 @@ private:
     constexpr std::uint64_t microseconds_max = 3000;
     const duration takes = std::chrono::microseconds{1 + owner_.random_.below(microseconds_max)};
     // As in `voter_writer`, the states that wait share one write, which syncs the file and its directory.
-    const slow_disk& disk = owner_.machine_.disk;
+    const slow_disk disk = owner_.is_private_ ? slow_disk{} : owner_.machine_.disk;
     auto& writes = owner_.writes_;
     const time_point begins = writes.empty()                ? now_
                               : writes.back().begins > now_ ? writes.back().begins
@@ -62,7 +62,13 @@ void quorum_program::run(const input& what, time_point now, network_effects& out
   what(core_, now, effects);
 }
 
+void quorum_program::share() {
+  is_private_ = false;
+  machine_.directory.vote = core_.parts().voter()->state();
+}
+
 void quorum_program::start(time_point now, network_effects& out) {
+  if (is_private_) return;
   sink effects{*this, now, out};
   core_.vote(machine_.directory.vote.value_or(unused_), at_, now, effects);
 }
@@ -77,7 +83,7 @@ void quorum_program::expire(time_point now, network_effects& out) {
   while (!writes_.empty() && writes_.front().ends <= now) {
     const write done = std::move(writes_.front());
     writes_.pop_front();
-    machine_.directory.vote = done.vote;
+    if (!is_private_) machine_.directory.vote = done.vote;
     done.op ? core_.completed(*done.op, {}, now, effects) : core_.exchanged({}, {}, now, effects);
   }
   if (const auto due = core_.next_deadline(); due && *due <= now) core_.expire(now, effects);

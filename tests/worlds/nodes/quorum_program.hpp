@@ -21,6 +21,9 @@ public:
   quorum_program(const replication::proposer_config& config, const endpoint& at, machine& on, detail::random random,
                  event_handler on_event);
 
+  /// Call this before the start. The vote is only in memory until `share`.
+  void keep_private() noexcept { is_private_ = true; }
+  void share();
   void run(const input& what, time_point now, network_effects& out);
   void start(time_point now, network_effects& out) override;
   void receive(const connection& from, const bytes& message, time_point now, network_effects& out) override;
@@ -44,6 +47,7 @@ private:
     time_point ends;
   };
   std::deque<write> writes_;
+  bool is_private_ = false;
 };
 
 }  // namespace artillery::sim

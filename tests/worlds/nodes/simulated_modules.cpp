@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "node/directory_check.hpp"
 #include "node/module_configs.hpp"
 #include "node/root_tags.hpp"
 #include "replication/interface/epochs.hpp"
@@ -29,9 +30,41 @@ simulated_modules::simulated_modules(world& where, node_hosts& hosts, machine& o
   if (!on.has_directory()) on.directory = {};
   if (on.directory.id.is_none()) on.directory.id = random_.identity();
   config_.id = on.directory.id;
-  if (config_.expect > 1) start_register();
+  prepare_directory();
+  if (config_.expect != 0) start_register();
   if (config_.expect != 0) start_replica();
   start_membership();
+}
+
+/// A node that would refuse its directory waits for its chain instead.
+void simulated_modules::prepare_directory() {
+  simulated_directory& on = machine_.directory;
+  const bool has_log = on.log != nullptr && on.log->was_used();
+  const bool is_readable = has_log && on.log->is_readable();
+  // A real directory has a backup in a folder of its own until its first start.
+  const bool is_restored = std::exchange(on.has_backup, false);
+  const detail::directory_contents found{
+      .has_data = has_log && !is_restored && (!is_readable || on.log->last().seq != 0),
+      .was_in_chain = on.genesis != 0 || (on.vote && on.vote->is_founded()),
+      .is_marked = on.is_marked};
+  const detail::directory_plan plan = detail::plan_directory(detail::settings_of(config_), found, config_.directory);
+  is_private_ = plan.is_private;
+  on.is_marked = (on.is_marked || plan.marks) && !plan.unmarks;
+  if (!plan.drops_empty_log) return;
+  on.log = nullptr;
+  on.entries = {};
+}
+
+/// The process may end between the write of the vote and the reply.
+void simulated_modules::share_register(reply_handler done) {
+  register_->share();
+  schedule(world_.now() + log_sync_max, [this, id = expect_reply(std::move(done))] {
+    with_replica([this, id](replication::core& replica, const replication::step_context& step) {
+      replica.share_register(step);
+      is_private_ = false;
+      reply(id, {});
+    });
+  });
 }
 
 void simulated_modules::start_register() {
@@ -43,6 +76,7 @@ void simulated_modules::start_register() {
   const endpoint at = machine_.at(machine::port::voter);
   register_ = std::make_shared<quorum_program>(config, at, machine_, random_.fork("register"),
                                                [this](auto event) { on_register(std::move(event)); });
+  if (is_private_) register_->keep_private();
   hosts_.run(at, register_, nullptr);
 }
 
@@ -71,13 +105,12 @@ void simulated_modules::start_replica() {
       core.ask(who, question, now, out);
     });
   };
-  if (register_ != nullptr) callers.seat = authority_seat{at, ask, [](std::uint64_t drawn) { return drawn; }};
-  replica_driving driving;
-  driving.adopt_delay = std::chrono::hours{24};  // the node adopts the view of a chain of its own
+  callers.seat = authority_seat{at, ask, [](std::uint64_t drawn) { return drawn; }};
   replication::replica_config config = detail::replica_config_of(config_, incarnation);
   const std::uint64_t seed = random_.next();
   if (has_log && seed % 2 == 0) config.backlog_bytes_max = 8192;  // learners then need the log on disk
-  replica_ = std::make_shared<replica_program>(config, replication::view{}, seed, driving, std::move(callers));
+  replica_ =
+      std::make_shared<replica_program>(config, replication::view{}, seed, replica_driving{}, std::move(callers));
   replica_->on_query = [this](replication::request_id call, const replication::query_result& result) {
     answer(replica_reads_, call, {.error = result.refusal, .query = result});
   };
@@ -85,8 +118,7 @@ void simulated_modules::start_replica() {
     answer(replica_reads_, call, {.error = error, .outcome = payload});
   };
   hosts_.run(at, replica_, detours_);
-  if (register_ != nullptr || !has_log) return;
-  hosts_.call(at, [&](time_point now, network_effects& out) { replica_->restore(now, out); });
+  if (is_private_) with_replica([](replication::core& replica, const auto&) { replica.use_private_register(); });
 }
 
 void simulated_modules::start_membership() {
@@ -141,6 +173,7 @@ detail::node_facts simulated_modules::facts() const {
   detail::node_facts known;
   known.stored_size = machine_.directory.size;
   known.now = now();
+  known.is_private = is_private_;
   known.time_of_day = time_of_day();
   known.had_damaged_log = machine_.directory.has_damaged_log;
   known.self = membership_->core().self();

@@ -62,6 +62,7 @@ public:
   [[nodiscard]] detail::node_facts facts() const;
   [[nodiscard]] std::vector<membership::member> members() const { return membership_->core().members(); }
   [[nodiscard]] std::uint64_t time_of_day() const noexcept;
+  [[nodiscard]] bool is_private() const noexcept { return is_private_; }
   /// Null if the node hosts none.
   [[nodiscard]] const replica_program* replica() const noexcept { return replica_.get(); }
 
@@ -75,6 +76,7 @@ public:
   void with_membership(membership_host::call input);
   void with_replica(replica_input input);
   void with_register(quorum_program::input input);
+  void share_register(reply_handler done);
   void read_own_replica(const bytes& key, time_point deadline, answer_handler done);
   /// Like `with_client`, for a query, a call or a `try_read`.
   void ask_replica(replica_call input, answer_handler done = {});
@@ -87,6 +89,7 @@ public:
   void set_detours(node_hosts::detours ways) { *detours_ = std::move(ways); }
 
 private:
+  void prepare_directory();
   void start_register();
   void start_replica();
   void start_membership();
@@ -107,6 +110,7 @@ private:
   handlers notify_;
   std::shared_ptr<bool> is_running_ = std::make_shared<bool>(true);
   bool is_paused_ = false;
+  bool is_private_ = false;
   std::vector<std::function<void()>> held_;  ///< became due during the pause
   std::shared_ptr<node_hosts::detours> detours_ = std::make_shared<node_hosts::detours>();
 

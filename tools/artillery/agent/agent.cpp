@@ -150,6 +150,7 @@ artillery::node_config agent_process::node_configuration() {
   artillery::node_config config = agent::configuration_of(options_, log_, keys_);
   config.clients_max = clients_.of_replica;
   config.tags = tags_.current();
+  agent::upgrade_directory(options_, config);
   config.objects = agent::open_only_store(options_);
   return config;
 }

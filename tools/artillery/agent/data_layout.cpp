@@ -12,15 +12,17 @@
 
 #include "agent/engine.hpp"
 #include "artillery/chains.hpp"
+#include "artillery/node/directory.hpp"
 #include "exit_code.hpp"
 
 namespace tool::agent {
 
 namespace {
 
-/// A node keeps one log for a chain of its own, and another for a shared chain. Each needs its own engine.
-std::string only_engine_path(const agent_options& options) {
-  return options.directory + (options.expect == 1 ? "/engine-alone" : "/engine");
+/// No event reports the end of a lock.
+void pause_before_retry() {
+  asio::io_context waiting{1};
+  asio::steady_timer{waiting, std::chrono::milliseconds{100}}.wait();
 }
 
 bool path_exists(const std::string& path) {
@@ -30,7 +32,12 @@ bool path_exists(const std::string& path) {
 
 /// Returns the folder of an engine that belongs to a log of this agent. Empty if there is none.
 std::string engine_in_directory(const agent_options& options) {
-  if (!options.has_table()) return path_exists(only_engine_path(options)) ? only_engine_path(options) : std::string{};
+  if (!options.has_table()) {
+    const bool awaits_upgrade = path_exists(options.directory + "/alone/") &&
+                                (options.expect == 1 || !path_exists(options.directory + "/chain"));
+    const std::string path = options.directory + (awaits_upgrade ? "/engine-alone" : "/engine");
+    return path_exists(path) ? path : std::string{};
+  }
   for (std::size_t chain = 0; chain < options.chains; ++chain) {
     std::string path = options.directory + "/chains/" + std::to_string(chain) + "/engine";
     if (path_exists(path)) return path;
@@ -82,15 +89,24 @@ artillery::chain_layout layout_of(const agent_options& options) {
   return artillery::chains::layout(std::move(chains));
 }
 
+void upgrade_directory(const agent_options& options, const artillery::node_config& config) {
+  const artillery::time_point until = artillery::clock::now() + options.start_timeout;
+  std::string explanation;
+  while (const std::error_code error = artillery::upgrade_directory(config, explanation)) {
+    if (error != artillery::errc::directory_in_use || artillery::clock::now() >= until)
+      throw failure{exit_code::failed, explanation};
+    pause_before_retry();
+  }
+  require_matching_directory(options);
+}
+
 std::shared_ptr<artillery::replication::store> open_only_store(const agent_options& options) {
   if (options.engine != engine_kind::rocksdb || options.has_table() || options.expect == 0) return nullptr;
-  const std::string path = only_engine_path(options);
+  const std::string path = options.directory + "/engine";
   // The node would create its directory later. If that fails here, the engine reports the cause.
   if (std::error_code ignored; std::filesystem::create_directories(options.directory, ignored))
     ::chmod(options.directory.c_str(), S_IRWXU);
   const artillery::time_point until = artillery::clock::now() + options.start_timeout;
-  asio::io_context waiting{1};
-  asio::steady_timer next_attempt{waiting};  // nothing reports the end of RocksDB's lock
   for (;;) {
     try {
       return open_engine(path, plan_memory(options), false);
@@ -101,8 +117,7 @@ std::shared_ptr<artillery::replication::store> open_only_store(const agent_optio
                                              (is_in_use ? ". End that process, or choose another --dir" : "")};
       }
     }
-    next_attempt.expires_after(std::chrono::milliseconds{100});
-    next_attempt.wait();
+    pause_before_retry();
   }
 }
 

@@ -15,6 +15,9 @@ namespace tool::agent {
 /// Returns the value for `node_config::chains`. Fails if the directory was used with another layout or engine.
 [[nodiscard]] artillery::chain_layout layout_of(const agent_options& options);
 
+/// Calls `artillery::upgrade_directory`. Waits for up to `--start-timeout` while another process uses the directory.
+void upgrade_directory(const agent_options& options, const artillery::node_config& config);
+
 /// Returns the value for `node_config::objects`. Waits for up to `--start-timeout` while another process uses it.
 [[nodiscard]] std::shared_ptr<artillery::replication::store> open_only_store(const agent_options& options);
 

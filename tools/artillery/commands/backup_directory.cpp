@@ -33,8 +33,9 @@ std::string what_may_be_missing(const artillery::directory_backup& found) {
 /// Returns where an agent keeps the engine of this log.
 std::filesystem::path engine_beside(const std::string& log) {
   const std::filesystem::path folder = (std::filesystem::absolute(log) / "").lexically_normal().parent_path();
-  if (folder.filename() == "chain") return folder.parent_path() / "engine";
-  return folder.filename() == "alone" ? folder.parent_path() / "engine-alone" : folder / "engine";
+  const std::string suffix = folder.extension();  // of folders that were set aside
+  if (folder.stem() == "chain") return folder.parent_path() / ("engine" + suffix);
+  return folder.stem() == "alone" ? folder.parent_path() / ("engine-alone" + suffix) : folder / "engine";
 }
 
 /// Writes nothing unless the user has confirmed. `interrupts` is the descriptor of `catch_interrupts`.

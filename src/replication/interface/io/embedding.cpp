@@ -5,6 +5,7 @@
 #include "artillery/replication/backup.hpp"
 #include "replication/client/io/client_driver.hpp"
 #include "replication/io/replica_driver.hpp"
+#include "replication/register/io/quorum_driver.hpp"
 #include "replication/register/io/voter_role.hpp"
 
 namespace artillery::replication::embedding {
@@ -78,6 +79,26 @@ void set_shortcut(const client& through, const endpoint& at, const replica& own)
 
 void leave_writes_to(const client& through, write_heir heir) {
   client_driver::of(through)->leave_writes_to(std::move(heir));
+}
+
+void use_private_register(const quorum_authority& decides, const replica& own) {
+  quorum_driver::of(decides)->keep_private();
+  detail::replica_access::of(own)->use_private_register();
+}
+
+void found_private_register(const quorum_authority& decides, view first) {
+  net::submit(quorum_driver::of(decides),
+              [first = std::move(first)](quorum_driver& voter) { voter.found_private(first); });
+}
+
+void share_register(const quorum_authority& decides, const replica& own, std::string directory,
+                    std::function<void(std::string problem)> done) {
+  net::submit(quorum_driver::of(decides),
+              [weak = std::weak_ptr{detail::replica_access::of(own)}, directory = std::move(directory),
+               done = std::move(done)](quorum_driver& voter) {
+                if (const voter_problem problem = voter.share(directory)) return done(problem.explanation);
+                if (const auto alive = weak.lock()) alive->share_register([done] { done({}); });
+              });
 }
 
 std::string objection_to_voting(cluster_keys* keys, const std::string& cluster) {

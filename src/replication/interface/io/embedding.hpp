@@ -24,6 +24,7 @@ class driver_base;
 namespace artillery::replication {
 
 class log_driver;
+class quorum_authority;
 class state_machine;
 struct log_config;
 
@@ -89,6 +90,15 @@ using write_heir =
 void leave_writes_to(const client& through, write_heir heir);
 
 // --- a voter ---
+
+/// Keeps the register in memory, without a port. See `core::use_private_register`. Call this before both run.
+void use_private_register(const quorum_authority& decides, const replica& own);
+/// Founds that register. `first` lists one replica and one voter.
+void found_private_register(const quorum_authority& decides, view first);
+/// Opens the port of that register, and stores its vote in `directory`. `done` is called on any thread, with the
+/// problem or an empty text. After a problem, the register still works, and the call can be retried.
+void share_register(const quorum_authority& decides, const replica& own, std::string directory,
+                    std::function<void(std::string problem)> done);
 
 /// Returns why the certificate in `keys` does not allow this node to vote. Empty if it does, or if there is none.
 [[nodiscard]] std::string objection_to_voting(cluster_keys* keys, const std::string& cluster);

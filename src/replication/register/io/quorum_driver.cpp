@@ -1,6 +1,7 @@
 #include "replication/register/io/quorum_driver.hpp"
 
 #include <algorithm>
+#include <array>
 #include <asio/error.hpp>
 #include <asio/post.hpp>
 #include <chrono>
@@ -10,6 +11,7 @@
 #include "artillery/error.hpp"
 #include "base/metrics.hpp"
 #include "net/file/durable_file.hpp"
+#include "replication/register/forced_view.hpp"
 #include "replication/register/io/voter_role.hpp"
 
 namespace artillery::replication {
@@ -27,14 +29,14 @@ net::driver_options quorum_driver_options(const quorum_config& given, std::share
 /// Number of the path that does not need UDP. The datagram socket has number 0.
 constexpr std::uint64_t fallback_path = 1;
 
-/// Passes the core's datagrams for the fallback path to a function.
-class fallback_port final : public net::datagram_port {
+/// Passes the core's datagrams to a function.
+class function_port final : public net::datagram_port {
 public:
-  using sender = std::function<void(const node_id& to, bytes message)>;
-  explicit fallback_port(sender send) : send_{std::move(send)} {}
+  using sender = std::function<void(const connection& to, bytes message)>;
+  explicit function_port(sender send) : send_{std::move(send)} {}
 
   void send(const connection& to, bytes_view header, std::span<const bytes> /*none*/) override {
-    if (send_) send_(node_at(to.peer), bytes::copy(header));
+    if (send_) send_(to, bytes::copy(header));
   }
   void close() noexcept override { send_ = nullptr; }
 
@@ -187,10 +189,34 @@ std::error_code quorum_driver::on_start() {
     return errc::invalid_configuration;
   }
   busy_until_ = clock::now() + busy_max;
-  add_datagram_port(fallback_path, std::make_shared<fallback_port>([this](const node_id& to, bytes message) {
-                      send_without_udp(to, std::move(message));
+  add_datagram_port(fallback_path, std::make_shared<function_port>([this](const connection& to, bytes message) {
+                      send_without_udp(node_at(to.peer), std::move(message));
                     }));
-  return begin();
+  if (!is_private_) return begin();
+  writer_->keep_in_memory();
+  add_datagram_port(0, std::make_shared<function_port>(std::bind_front(&quorum_driver::send_to_itself, this)));
+  board_->bound_to({});
+  return {};
+}
+
+void quorum_driver::found_private(view first) {
+  const voter_state vote = private_vote(std::move(first));
+  call([&](quorum_core& c, time_point now, quorum_core::sink& out) { c.vote(vote, options.bind, now, out); });
+}
+
+/// Writes on the strand, as `begin` does, so that the vote cannot change meanwhile.
+voter_problem quorum_driver::share(const std::string& path) {
+  if (!running() || core().parts().voter() == nullptr) return {errc::not_running, "the voter is not running"};
+  voter_problem problem = board_->bound().is_none() ? listen() : voter_problem{};
+  if (problem && options.bind.port() == 0 && !std::exchange(takes_any_port_, true)) problem = listen();
+  voter_directory directory;
+  if (!problem) problem = directory.open(path, {options.chain, options.node, {}, fresh_});
+  if (problem) return problem;
+  const std::array file{bytes::copy(encode_voter(core().parts().voter()->state()))};
+  if (const auto error = directory.write(file))
+    return {error, "the vote cannot be written to " + path + ": " + error.message() + ". Check that disk"};
+  write_to(std::move(directory));
+  return {};
 }
 
 /// Opens the directory and the socket. A temporary error is retried later; any other error ends the run.
@@ -237,8 +263,9 @@ voter_problem quorum_driver::listen() {
                        (remedy.empty() ? "" : "; " + remedy)};
   }
   board_->bound_to(datagrams_bound());
-  log(log_level::info, (writer_->has_directory() ? "voter listens at " : "no voter here; requests are sent from ") +
-                           to_string(datagrams_bound()));
+  log(log_level::info,
+      (core().parts().voter() != nullptr ? "voter listens at " : "no voter here; requests are sent from ") +
+          to_string(datagrams_bound()));
   starting.complete_all({}, datagrams_bound());
   return {};
 }
@@ -260,12 +287,16 @@ voter_problem quorum_driver::take_directory() {
       directory.open(options.directory, {options.chain, options.node, core().voters(), fresh_});
   if (problem) return problem;
   const voter_state found = directory.found();
+  write_to(std::move(directory));
+  call([&](quorum_core& c, time_point now, quorum_core::sink& out) { c.vote(found, options.bind, now, out); });
+  return {};
+}
+
+void quorum_driver::write_to(voter_directory directory) {
   writer_->use(std::move(directory), executor(), [weak = std::weak_ptr{weak_from_this()}](std::error_code error) {
     const auto self = std::static_pointer_cast<quorum_driver>(weak.lock());
     if (self != nullptr) self->disk_changed(error);
   });
-  call([&](quorum_core& c, time_point now, quorum_core::sink& out) { c.vote(found, options.bind, now, out); });
-  return {};
 }
 
 void quorum_driver::disk_changed(std::error_code error) {
@@ -300,12 +331,15 @@ void quorum_driver::ready(std::uint64_t number, detail::completion<void(std::err
 
 /// A message to the voter of this process needs no network.
 void quorum_driver::send_without_udp(const node_id& to, bytes message) {
-  if (to != options.node) {
-    if (fallback_) fallback_(to, message);
-    return;
-  }
-  asio::post(executor(), [weak = weak_from_this(), to, message = std::move(message)] {
-    if (const auto self = std::static_pointer_cast<quorum_driver>(weak.lock())) self->take_message(to, message);
+  if (to == options.node)
+    return send_to_itself(connection::datagram(fallback_address(to), fallback_path), std::move(message));
+  if (fallback_) fallback_(to, message);
+}
+
+void quorum_driver::send_to_itself(const connection& way, bytes message) {
+  asio::post(executor(), [weak = weak_from_this(), way, message = std::move(message)] {
+    const auto self = std::static_pointer_cast<quorum_driver>(weak.lock());
+    if (self != nullptr && self->running()) self->receive_datagram(way.number, way.peer, message);
   });
 }
 

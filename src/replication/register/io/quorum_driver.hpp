@@ -53,6 +53,15 @@ public:
   quorum_driver(asio::any_io_executor executor, quorum_config given, std::unique_ptr<quorum_board> board,
                 std::shared_ptr<voter_writer> writer, detail::random random);
 
+  [[nodiscard]] static const std::shared_ptr<quorum_driver>& of(const quorum_authority& handle) noexcept {
+    return handle.binding_;
+  }
+
+  /// See `embedding::use_private_register`, and the functions after it.
+  void keep_private() noexcept { is_private_ = true; }
+  void found_private(view first);
+  [[nodiscard]] voter_problem share(const std::string& path);
+
   void ready(std::uint64_t number, detail::completion<void(std::error_code, endpoint)> waiting);
   void found(std::uint64_t number, view first, std::optional<std::uint64_t> time_of_day, view_completion waiting);
   void use_fallback(quorum_authority::message_path send) { fallback_ = std::move(send); }
@@ -82,6 +91,8 @@ private:
   [[nodiscard]] std::error_code begin();
   [[nodiscard]] voter_problem take_directory();
   [[nodiscard]] voter_problem listen();
+  void write_to(voter_directory directory);
+  void send_to_itself(const connection& way, bytes message);
   [[nodiscard]] endpoint where_to_bind() const;
   void send_without_udp(const node_id& to, bytes message);
   void exchanged(std::error_code error, std::string kept);
@@ -102,6 +113,7 @@ private:
   duration begin_pause_{};
   std::error_code begin_error_;  // the last one that was logged
   time_point busy_until_;
+  bool is_private_ = false;      // at the start
   bool takes_any_port_ = false;  // the port of this voter is in use
   quorum_authority::message_path fallback_;
   std::map<question_id, force_completion> forces_;

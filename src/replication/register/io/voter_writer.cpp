@@ -7,6 +7,7 @@ namespace artillery::replication {
 void voter_writer::use(voter_directory directory, const net::strand& on, done on_change) {
   directory_ = std::make_shared<const voter_directory>(std::move(directory));
   strand_ = on;
+  is_in_memory_ = false;
   calls_.emplace(on);
   on_change_ = std::move(on_change);
 }
@@ -17,6 +18,7 @@ bool voter_writer::release() {
 }
 
 void voter_writer::persist(operation /*op*/, std::span<const bytes> slices, done finished) {
+  if (is_in_memory_) return finished({});
   if (directory_ == nullptr) return finished(std::make_error_code(std::errc::no_such_device));
   newest_.assign(slices.begin(), slices.end());
   waiting_.push_back(std::move(finished));

@@ -25,6 +25,8 @@ public:
   /// Sets the directory. `on_change` is called when a write fails with another error than the write before, and without
   /// an error when writes succeed again.
   void use(voter_directory directory, const net::strand& on, done on_change);
+  /// Until `use`, each write succeeds at once. Only for a voter that no other process can reach.
+  void keep_in_memory() noexcept { is_in_memory_ = true; }
   /// Releases the directory once the write in progress has ended. No handler is called any more. Waits for the writer's
   /// own thread, and returns false if that hangs.
   [[nodiscard]] bool release();
@@ -47,6 +49,7 @@ private:
   done on_change_;
   std::error_code last_;  // result of the last write
   bool is_writing_ = false;
+  bool is_in_memory_ = false;
   std::vector<bytes> newest_;
   std::vector<done> waiting_;  // for the write of `newest_`
 };
