@@ -113,6 +113,7 @@ inline void add_plans_and_queries(std::uint64_t epoch, std::vector<input>& all) 
         write_plan{session_opening{std::chrono::seconds{1}, {3, 4}}}, write_plan{session_renewal{session_id{4}}},
         write_plan{session_closing{session_id{4}}}, write_plan{upload_opening{"a", 9}},
         write_plan{upload_piece{session_id{4}, 0, "piece"}}, write_plan{upload_ending{session_id{4}, "a", 5, 8, soon}},
+        write_plan{chain_size{1, 3, false, {{3, 4}}}},
         write_plan{machines::log_append{7, true, {7, 1}, "\1x", 1, 1, epoch, 1000}}}) {
     const bytes body = encode_plan(plan);
     all.push_back(encoded_frame(

@@ -1,6 +1,6 @@
 artillery_test(node_tests
   SOURCES chain_answers_test.cpp chain_bootstrap_orders_test.cpp chain_bootstrap_test.cpp chain_founders_test.cpp chain_keys_test.cpp chain_lives_test.cpp chain_tags_test.cpp config_test.cpp
-    other_settings_test.cpp
+    other_settings_test.cpp resize_test.cpp
     copy_answers_test.cpp departure_test.cpp keys_tag_test.cpp log_copies_test.cpp node_directory_test.cpp replica_survey_test.cpp write_remark_test.cpp chain_backup_test.cpp
     original_probe_test.cpp
   LINKS node)
@@ -8,7 +8,7 @@ target_compile_definitions(node_tests PRIVATE RELEASED_DATA="${PROJECT_SOURCE_DI
 # These tests use real sockets on loopback.
 artillery_test(node_socket_tests
   SOURCES metrics_test.cpp node_engine_test.cpp node_force_test.cpp node_leave_test.cpp node_restart_test.cpp node_storage_test.cpp node_talk_test.cpp node_backup_test.cpp
-    node_test.cpp node_maps_test.cpp
+    node_test.cpp node_maps_test.cpp node_resize_test.cpp
     node_views_test.cpp node_warnings_test.cpp
     released_data_test.cpp node_log_test.cpp log_backup_test.cpp
   LINKS node

@@ -8,7 +8,7 @@ artillery_test(replication_tests
     client_views_test.cpp dirty_objects_test.cpp durable_chain_test.cpp failover_gap_test.cpp forwarding_test.cpp full_disks_test.cpp guarded_store_test.cpp hints_test.cpp idle_replica_test.cpp linearizability_test.cpp local_read_test.cpp lone_copies_test.cpp
     message_test.cpp missed_replicas_test.cpp paper_craq_test.cpp paper_recovery_test.cpp pause_watch_test.cpp short_leases_test.cpp plans_test.cpp replicas_min_test.cpp returning_replicas_test.cpp session_tokens_test.cpp sessions_test.cpp settings_test.cpp
     short_deadlines_test.cpp slow_learner_test.cpp slow_values_test.cpp view_seeds_test.cpp views_test.cpp watermark_queries_test.cpp write_gathering_test.cpp
-    joining_under_writes_test.cpp write_throttle_test.cpp memory_budget_test.cpp log_window_test.cpp node_calls_test.cpp
+    joining_under_writes_test.cpp write_throttle_test.cpp memory_budget_test.cpp log_window_test.cpp stored_size_test.cpp node_calls_test.cpp
     appends_test.cpp branch_history_test.cpp damaged_logs_test.cpp disk_feed_test.cpp forget_view_test.cpp later_epochs_test.cpp replica_parts_test.cpp restart_election_test.cpp
     narrow_paths_test.cpp stalled_engines_test.cpp sick_replicas_test.cpp put_series_test.cpp tail_answers_test.cpp change_history_test.cpp
   LINKS artillery_sim_chain)
@@ -19,7 +19,7 @@ set_source_files_properties(chain_checks_test.cpp chain_seeds_test.cpp view_seed
 set_source_files_properties(backlog_test.cpp chain_test.cpp client_test.cpp client_views_test.cpp dirty_objects_test.cpp durable_chain_test.cpp forwarding_test.cpp guarded_store_test.cpp hints_test.cpp idle_replica_test.cpp
   local_read_test.cpp lone_copies_test.cpp message_test.cpp missed_replicas_test.cpp paper_craq_test.cpp paper_recovery_test.cpp pause_watch_test.cpp short_leases_test.cpp plans_test.cpp
   replicas_min_test.cpp returning_replicas_test.cpp session_tokens_test.cpp sessions_test.cpp settings_test.cpp short_deadlines_test.cpp slow_learner_test.cpp slow_values_test.cpp watermark_queries_test.cpp write_gathering_test.cpp
-  joining_under_writes_test.cpp write_throttle_test.cpp memory_budget_test.cpp log_window_test.cpp node_calls_test.cpp
+  joining_under_writes_test.cpp write_throttle_test.cpp memory_budget_test.cpp log_window_test.cpp stored_size_test.cpp node_calls_test.cpp
   PROPERTIES UNITY_GROUP replication)
 set_source_files_properties(branch_history_test.cpp damaged_logs_test.cpp disk_feed_test.cpp forget_view_test.cpp later_epochs_test.cpp replica_parts_test.cpp restart_election_test.cpp
     full_disks_test.cpp space_budget_test.cpp sick_replicas_test.cpp narrow_paths_test.cpp stalled_engines_test.cpp

@@ -37,7 +37,8 @@ public:
   [[nodiscard]] static machines::log_append plan_of(const std::vector<bytes>& entries) {
     return {.origin = {log_id, 1}, .packed = machines::pack_entries(entries), .kept_weight = plenty};
   }
-  request_id begin_append(const machines::log_append& plan) {
+  request_id begin_append(const machines::log_append& plan) { return begin_plan(plan); }
+  request_id begin_plan(const write_plan& plan) {
     world.call(user_, [id = ++last_, plan](sim::program& p, time_point now, network_effects& out) {
       static_cast<sim::client_program&>(p).execute(id, encode_plan(plan), std::nullopt, now, out);
     });
