@@ -11,6 +11,7 @@
 #include "chains/rebuild/inventory.hpp"
 #include "fuzz/targets.hpp"
 #include "node/diagnosis/finding_codec.hpp"
+#include "node/procedures/size_census.hpp"
 
 namespace fuzz {
 namespace {
@@ -112,6 +113,8 @@ std::vector<input> example_reports() {
 }
 
 void run_findings(bytes_view data) {
+  if (const auto answer = artillery::detail::decode_size_answer(artillery::as_text(data)))
+    check(answer->known.size.keep.size() <= answer->known.size.replicas, "a size has places for the nodes to keep");
   for (const auto& each :
        artillery::detail::decode_findings(data, {1, 1}).value_or(std::vector<artillery::finding>{})) {
     check(!to_string(each.code).empty() && !to_string(each.severity).empty(), "codes and severities are known");
@@ -120,7 +123,8 @@ void run_findings(bytes_view data) {
 }
 
 std::vector<input> example_findings() {
-  return {copy_of(artillery::detail::encode_findings({{.chain = 3, .cause = "cause", .remedy = "remedy"}}, {}))};
+  return {copy_of(artillery::detail::encode_findings({{.chain = 3, .cause = "cause", .remedy = "remedy"}}, {})),
+          copy_of(artillery::detail::encode_size_answer({.known = {7, {1, 3}}, .pending = "text"}))};
 }
 
 // --- backups ---
