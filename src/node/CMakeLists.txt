@@ -8,6 +8,7 @@ set(core_sources chain_lives.cpp chain_tags.cpp core.cpp keys_tag.cpp module_con
   diagnosis/status_report.cpp diagnosis/write_remark.cpp diagnosis/log_copies.cpp procedures/machine_census.cpp
   size_record.cpp diagnosis/pending_changes.cpp procedures/resize_checks.cpp procedures/resize_procedure.cpp
   procedures/shrink_procedure.cpp procedures/size_census.cpp procedures/size_keeper.cpp procedures/staying_replicas.cpp
+  voter_roll.cpp procedures/voter_plan.cpp procedures/voter_keeper.cpp procedures/replica_mover.cpp procedures/tail_request.cpp
   procedures/chain_answers.cpp procedures/chain_bootstrap.cpp procedures/chain_conflicts.cpp procedures/replica_table.cpp
   procedures/private_register.cpp
   procedures/chain_contact.cpp procedures/copy_answers.cpp procedures/departure.cpp procedures/force_procedure.cpp

@@ -11,6 +11,7 @@
 #include "node/diagnosis/slow_machines.hpp"
 #include "node/keys_tag.hpp"
 #include "node/peer_hints.hpp"
+#include "node/procedures/tail_request.hpp"
 #include "node/root_tags.hpp"
 
 namespace artillery::detail {
@@ -80,6 +81,10 @@ void node_core::on_message(const membership::message& said, time_point now, node
     shrink_.on_message(said);
     needs_update_ = true;
   }
+  if (said.topic == tail_request_topic) {
+    replace_.on_request(said);
+    needs_update_ = true;
+  }
   if (said.topic != leave_procedure::topic) return;
   const bool leaves = leave_.on_message(said);
   pass_hint({said.origin, leaves ? replication::peer_hint::left : replication::peer_hint::present}, out);
@@ -112,6 +117,7 @@ void node_core::on_reply(node_reply reply) {
     case ticket::owner::leave: return leave_.on_reply(reply);
     case ticket::owner::force: return force_.on_reply(std::move(reply));
     case ticket::owner::replace: return replace_.on_reply(reply);
+    case ticket::owner::voters: return voters_.on_reply(reply);
     case ticket::owner::stop_check: return stop_check_.on_reply(std::move(reply));
     case ticket::owner::survey: return survey_.on_reply(std::move(reply));
     case ticket::owner::resize:
@@ -201,6 +207,7 @@ void node_core::update(node_facts facts, node_output& out) {
   shrink_.update(step);
   publish_tags(step);
   replace_.update(step, contact_.is_serving());
+  if (contact_.is_serving() && !leave_.is_going()) voters_.update(step);
   leave_.update(step);
   resize_.update(step, contact_.is_serving());
   answer_queries(step);

@@ -26,6 +26,7 @@
 #include "node/procedures/shrink_procedure.hpp"
 #include "node/procedures/size_keeper.hpp"
 #include "node/procedures/stop_check.hpp"
+#include "node/procedures/voter_keeper.hpp"
 
 namespace artillery::detail {
 
@@ -107,6 +108,7 @@ private:
   size_keeper size_;
   shrink_procedure shrink_;
   stop_check stop_check_;
+  voter_keeper voters_;
   replica_survey survey_;
   finding_survey remote_;
   twin_watch twins_;

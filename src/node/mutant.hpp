@@ -26,6 +26,13 @@ enum class node_mutation : std::uint8_t {
   forgets_size,             ///< a chain that begins again loses its size
   settles_unasked,          ///< a wait for the chain to settle relies on what its own node knows
   resizes_beyond_nodes,     ///< a size above the available nodes is accepted
+  replaces_voter_early,     ///< an absent voter is replaced before `replace_after` has passed
+  swaps_two_voters,         ///< one hand-over replaces two voters
+  removes_absent_voter,     ///< an absent voter is removed without a successor
+  ignores_replace_voters,   ///< absent voters are replaced although that is switched off
+  never_replaces_voter,     ///< an absent voter keeps its vote
+  voters_ignore_zones,      ///< a majority of the votes stays in one zone
+  asks_former_voters,       ///< a node whose known voters are all gone never finds the present ones
   health_ignores_log,       ///< no finding shows that the state machine of a node has failed or is catching up
   health_ignores_outage,    ///< no finding is critical while a node has no chain
   health_counts_spares,     ///< a finding about missing copies stays as long as the cluster has a spare node

@@ -29,6 +29,7 @@ struct ticket {
     leave,
     force,
     replace,
+    voters,
     stop_check,
     survey,
     resize,
@@ -144,7 +145,7 @@ struct read_register {
 };
 struct change_voter {
   ticket reply;
-  replication::voter_change what;
+  replication::voter_hand_over what;
 };
 /// See `quorum_authority::async_force`.
 struct force_register {

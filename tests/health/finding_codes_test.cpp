@@ -98,6 +98,10 @@ const std::map<finding_code, void (*)(known_node&)> causes_at_node{
        at.facts.members[1].tags["replica"] =
            to_string(detail::replica_tag{at.facts.members[1].at, 2, 3, 7001, true, false});
      }},
+    {zone_holds_majority,
+     [](known_node& at) {
+       for (membership::member& each : at.facts.members) each.tags["zone"] = each.id.low <= 2 ? "a" : "b";
+     }},
     {vote_unwritable, [](known_node& at) { at.facts.votes.voted_genesis = 99; }},
     {replica_joining, [](known_node& at) { at.own.role = replication::role::none; }},
     {replica_outdated,

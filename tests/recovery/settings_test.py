@@ -74,8 +74,7 @@ def test_settings_of_three_agents_change_to_five_by_restarts(cluster):
         node.stop()
         cluster.start(node, expect=5)
     wait_until("all agents are replicas", lambda: len(cluster.replicas(voters[0])) == 5)
-    for node in added:
-        voters[0].run("chain", "replace", node.name, node.name)
+    wait_until("all agents vote", lambda: all(len(each.status()["chain"]["voters"]) == 5 for each in added))
     cluster.cut_power(*voters[:2])
     added[1].put("later")
     added[0].check_objects(6)

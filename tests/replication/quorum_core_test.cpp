@@ -173,6 +173,29 @@ TEST_CASE("a voter is replaced by a spare that answers, one change at a time", "
   CHECK_FALSE(all.take<authority_answer>(0));  // the procedure's questions are not the caller's
 }
 
+TEST_CASE("the votes go to any next list, but only from the planned one", "[replication][register]") {
+  served_quorum all;
+  const auto fresh = [](std::size_t node) { return member{{small_quorum::node(node), 0}, small_quorum::place(node)}; };
+  const auto hand_over = [&](const voter_hand_over& what) {
+    all.core(0).change_voter(1, what, all.now, all.at(0));
+    return all.wait<voter_change_ended>(0);
+  };
+  const std::vector<member> first = all.known.voters;
+  CHECK(hand_over({first, {}}).error == errc::invalid_argument);
+  CHECK(hand_over({first, {fresh(3), fresh(3)}}).error == errc::invalid_argument);
+  voter_hand_over outdated{first, {fresh(3)}};
+  outdated.epoch = all.known.epoch - 1;
+  CHECK(hand_over(outdated).error == errc::stale_epoch);
+  const std::vector<member> single = hand_over({first, {fresh(3)}}).now.voters;
+  REQUIRE(single.size() == 1);
+  CHECK(hand_over({first, {fresh(1)}}).error == errc::stale_epoch);
+  const std::vector<member> three = hand_over({single, {fresh(0), fresh(1), fresh(2)}}).now.voters;
+  REQUIRE(three.size() == 3);
+  all.stop(1);
+  CHECK(hand_over({three, {three[0], three[1], fresh(3)}, 3}).error == errc::timed_out);
+  CHECK_FALSE(hand_over({three, {three[0], three[1], fresh(3)}, 2}).error);
+}
+
 // --- forces ---
 
 TEST_CASE("a forced chain begins at the time of its node, or above the known epochs if that is behind",

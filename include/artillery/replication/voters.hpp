@@ -124,10 +124,11 @@ struct voter_hand_over {
   /// The next voters. One that stays is copied from `from`. A new one has incarnation 0, and must answer.
   std::vector<member> to;
   std::size_t answers_min = 0;  ///< number of next voters that must answer, if that is more than a majority
+  std::uint64_t epoch = 0;      ///< if set, the change is made only from the view of this epoch
 
   // This constructor exists because g++ 12 destroys owning aggregates twice in the full expression of a `co_await`.
   voter_hand_over() = default;
-  /// Sets all members, in their order.
+  /// Sets `from`, `to` and `answers_min`.
   voter_hand_over(std::vector<member> present, std::vector<member> next, std::size_t answers = 0)
       : from{std::move(present)}, to{std::move(next)}, answers_min{answers} {}
 };

@@ -15,7 +15,7 @@ namespace {
 /// What to do if the nodes of a chain have no directories.
 constexpr std::string_view directories_remedy =
     "To get all votes onto disks, restart one node after another with a directory (artillery agent --dir). Before you "
-    "stop the next one, let the restarted one vote again: artillery chain replace NAME NAME";
+    "stop the next one, wait until its vote has moved, or run: artillery chain replace NAME NAME";
 
 /// Returns the form of the verb for this number of nodes.
 std::string verb(const std::vector<node_id>& who, const char* of_one, const char* of_several) {
@@ -203,9 +203,9 @@ std::string why_not_to_stop(const replication::view& chain, std::size_t wanted, 
   return "the chain needs " + std::to_string(majority) + " of its " + std::to_string(chain.voters.size()) +
          " voters, and no more than " + std::to_string(voting) + (voting == 1 ? " is" : " are") + " available" +
          describe_lost_votes(chain, lives) +
-         (voters_away(chain, lives, true).empty()
-              ? ""
-              : ". If it will not return, let another node vote in its place: artillery chain replace") +
+         (voters_away(chain, lives, true).empty() ? ""
+                                                  : ". If it will not return, start another node, and wait for "
+                                                    "`replace_after` or run artillery chain replace") +
          (voters_away(chain, lives, false).empty() ? "" : ". " + std::string{directories_remedy});
 }
 

@@ -15,6 +15,7 @@
 #include "node/diagnosis/write_remark.hpp"
 #include "node/mutant.hpp"
 #include "node/node_names.hpp"
+#include "node/voter_roll.hpp"
 
 namespace artillery::detail {
 
@@ -119,13 +120,18 @@ void examine_own_place(const examined_node& node, const finding_sink& found) {
                                                  (node.settings.chains == 0 ? "chain" : "root") + " yet");
 }
 
+std::string note_on_replacement(const node_settings& settings) {
+  return settings.replace_voters ? ". Otherwise a replica gets the vote after `replace_after`" : "";
+}
+
 /// Names a voter that is gone, or says that one is missing, and a spare node that could vote in its place.
 void examine_spare_voters(const examined_node& node, const finding_sink& found) {
   const replication::view& chain = node.chain;
   const chain_lives& lives = node.lives;
   const auto spares = lives.possible_voters(chain);
   const auto spare = std::ranges::find_if(spares, [&](const auto& one) {
-    return lives.is_alive(one.node) && lives.keeps_vote(one.node) && !lists_node(chain.voters, one.node);
+    return lives.is_alive(one.node) && lives.keeps_vote(one.node) && !lists_node(chain.voters, one.node) &&
+           !voter_roll{chain, node.facts, lives}.is_dismissed(one.node);
   });
   if (spare == spares.end()) return;
   const std::string by = to_short_string(spare->node);
@@ -136,16 +142,19 @@ void examine_spare_voters(const examined_node& node, const finding_sink& found) 
     const std::string gone = lives.is_gone(voter) ? to_short_string(voter) : to_string(voter);
     return found.about(voter).add(finding_code::voter_missing, "the voter " + lives.name_of(voter) + " is gone",
                                   "If it will not return, let " + lives.name_of(spare->node) +
-                                      " vote in its place: `artillery chain replace " + gone + " " + by + '`');
+                                      " vote in its place: `artillery chain replace " + gone + " " + by + '`' +
+                                      note_on_replacement(node.settings));
   }
   if (chain.voters.empty() || chain.voters.size() >= node.size) return;
   found.about({}).add(
       finding_code::voter_missing,
       "the chain has " + std::to_string(chain.voters.size()) + " of " + std::to_string(node.size) + " voters",
-      "Let " + lives.name_of(spare->node) + " vote, too: `artillery chain replace " + by + " " + by + '`');
+      chain.replicas.size() < node.size ? "Start the missing nodes: the votes follow their replicas"
+                                        : "If this lasts, let " + lives.name_of(spare->node) +
+                                              " vote, too: `artillery chain replace " + by + " " + by + '`');
 }
 
-/// A complete chain gives a returning voter no replica, so that it cannot vote again. Another replica can.
+/// A complete chain gives a returning voter no replica, so another replica is the better voter.
 std::string advise_on_lost_vote(const node_id& voter, const examined_node& node) {
   const replication::view& chain = node.chain;
   const std::string command = ": `artillery chain replace " + to_short_string(voter) + ' ';
@@ -155,8 +164,24 @@ std::string advise_on_lost_vote(const node_id& voter, const examined_node& node)
   }
   const bool is_complete = chain.replicas.size() >= std::max(node.size, chain.voters.size());
   if (!heir || !is_complete || lists_node(chain.replicas, voter))
-    return "Once it has a replica, let it vote again" + command + to_short_string(voter) + '`';
+    return "Let it vote again" + command + to_short_string(voter) + '`';
   return "Let " + node.lives.name_of(*heir) + " vote in its place" + command + to_short_string(*heir) + '`';
+}
+
+/// A cluster within one zone does not expect to survive its failure.
+void examine_voter_zones(const examined_node& node, const finding_sink& found) {
+  const voter_roll roll{node.chain, node.facts, node.lives};
+  const std::string_view zone = roll.dominant_zone();
+  const auto is_elsewhere = [&](const membership::member& each) {
+    return !roll.zone_of(each.id).empty() && roll.zone_of(each.id) != zone;
+  };
+  if (zone.empty() || std::ranges::none_of(node.facts.members, is_elsewhere)) return;
+  found.add(finding_code::zone_holds_majority,
+            "the zone " + std::string{zone} + " has " + std::to_string(roll.count_in(zone, node.chain.voters)) +
+                " of the " + std::to_string(node.chain.voters.size()) + " voters, so its failure would stop " +
+                (node.settings.chains == 0 ? "the chain" : "all chains"),
+            "Use three or five voters, and start nodes in at least three zones. The votes then move automatically, "
+            "unless `replace_voters` is off or the last resize has named their nodes to keep");
 }
 
 void examine_voters(const examined_node& node, const finding_sink& found) {
@@ -168,12 +193,13 @@ void examine_voters(const examined_node& node, const finding_sink& found) {
     return;
   }
   examine_spare_voters(node, found);
+  examine_voter_zones(node, found.about({}));
   for (const replication::member& each : node.chain.voters) {
     const node_id& voter = each.id.node;
     if (!lives.is_present(voter) || !lives.has_lost_vote(each) || lives.is_of_other_chain(voter)) continue;
     found.about(voter).add(finding_code::vote_lost,
                            "the voter " + lives.name_of(voter) + " has lost its vote with its directory",
-                           advise_on_lost_vote(voter, node));
+                           advise_on_lost_vote(voter, node) + note_on_replacement(node.settings));
   }
 }
 

@@ -202,7 +202,7 @@ void action_runner::perform(action::read_register& what) {
 }
 
 void action_runner::perform(action::change_voter& what) {
-  modules_.authority->async_change_voter(what.what, reply_with_view(what.reply));
+  modules_.authority->async_hand_over(what.what, reply_with_view(what.reply));
 }
 
 void action_runner::perform(action::force_register& what) {

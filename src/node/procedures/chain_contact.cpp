@@ -16,6 +16,8 @@ namespace {
 
 /// The client may learn a view before a replica answers. The next update after a probe finds it.
 constexpr duration probe_timeout = std::chrono::milliseconds{500};
+/// The register repeats its questions to the present voters for about this long.
+constexpr duration follow_interval = std::chrono::seconds{3};
 
 std::vector<replication::voter_address> voters_of(const replication::view& in) {
   std::vector<replication::voter_address> voters;
@@ -123,7 +125,7 @@ void chain_contact::pass_on_voters(node_step& step, const formation& chain) {
   const replication::view& newest = facts.client_view;
   if (newest.voters.empty() || (!client_->has_answer && mutant(node_mutation::voters_need_replica))) return;
   // Another founder may have asked for the vote here before this node knew all founders.
-  const bool knows_voters = facts.votes.genesis != 0 || chain.has_begun_founding();
+  const bool knows_voters = facts.votes.genesis != 0 || facts.votes.has_served || chain.has_begun_founding();
   const bool has_register = chain.bootstrap().belongs() ||
                             (facts.votes.voted_genesis == client_->genesis && knows_voters) ||
                             (voters_genesis_ == client_->genesis && facts.votes.genesis != 0);
@@ -135,11 +137,18 @@ void chain_contact::pass_on_voters(node_step& step, const formation& chain) {
     voters_genesis_ = client_->genesis;
     return step.act(action::use_voters{voters_, is_other_chain});
   }
-  // If all voters that this node knows were replaced while it was away, only other nodes know the present ones.
-  const bool is_behind = facts.replica.confirmed_until() <= step.now && facts.votes.epoch < newest.epoch &&
-                         facts.replica.view.epoch < newest.epoch;
-  if (is_behind && std::exchange(client_->followed_epoch, newest.epoch) != newest.epoch)
-    step.act(action::follow_voters{voters_of(newest)});
+  follow_voters(step);
+}
+
+/// If the voters that this node knows were replaced while it was away, only other nodes know the present ones.
+void chain_contact::follow_voters(node_step& step) {
+  const replication::view& own = step.facts.replica.view;
+  const replication::view& newest = step.facts.client_view;
+  const bool is_behind = own.epoch < newest.epoch && own.voters != newest.voters && !step.facts.replica.disk_failed;
+  if (!is_behind || mutant(node_mutation::asks_former_voters) || !step.has_reached(client_->follows_at)) return;
+  client_->follows_at = step.now + follow_interval;
+  step.wake_at(client_->follows_at);
+  step.act(action::follow_voters{voters_of(newest)});
 }
 
 void chain_contact::serve(node_step& step, const formation& chain) {

@@ -38,7 +38,7 @@ private:
     bool is_serving = false;
     bool uses_own_replica = false;
     std::uint64_t reported_epoch = 0;  ///< of the newest view that an event has reported
-    std::uint64_t followed_epoch = 0;  ///< of the view whose voters were last named to the register
+    time_point follows_at{};           ///< earliest time of the next `action::follow_voters`
   };
 
   void connect(node_step& step, const chain_bootstrap& chain);
@@ -46,6 +46,7 @@ private:
   void bind_client(node_step& step, const chain_bootstrap& chain);
   [[nodiscard]] bool probe(node_step& step);
   void pass_on_voters(node_step& step, const formation& chain);
+  void follow_voters(node_step& step);
   void begin_serving(node_step& step);
 
   std::optional<client_state> client_;

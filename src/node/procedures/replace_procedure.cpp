@@ -7,6 +7,8 @@
 
 #include "base/deadline.hpp"
 #include "node/diagnosis/log_copies.hpp"
+#include "node/procedures/tail_request.hpp"
+#include "node/voter_roll.hpp"
 
 namespace artillery::detail {
 
@@ -14,14 +16,7 @@ namespace {
 
 /// The replica here asks for the newest view when its lease is not renewed, which takes less than a lease.
 constexpr duration adoption_max = std::chrono::seconds{5};
-
-/// Returns where this node votes, or would vote. No value if it is not present, or has no replica of the chain.
-std::optional<replication::voter_address> voter_of(const node_id& who, const node_step& step) {
-  if (who == step.settings.id) return {{who, step.published(step.facts.voter_at)}};
-  const auto all = step.lives.possible_voters(step.newest_view());
-  const auto found = std::find_if(all.begin(), all.end(), [&who](const auto& one) { return one.node == who; });
-  return found == all.end() ? std::nullopt : std::optional{*found};
-}
+constexpr duration replace_retry_interval = std::chrono::milliseconds{250};
 
 }  // namespace
 
@@ -44,26 +39,62 @@ void replace_procedure::on_census(const node_reply& reply) {
 }
 
 void replace_procedure::update(node_step& step, bool is_serving) {
+  for (const membership::message& each : std::exchange(requests_, {})) serve_tail_request(each, step);
   for (replacement& each : replacements_) advance(each, step, is_serving);
   std::erase_if(replacements_, [](const replacement& each) { return each.reached == stage::done; });
 }
 
 void replace_procedure::advance(replacement& one, node_step& step, bool is_serving) {
-  if (one.reached == stage::find_voter) {
-    if (!step.settings.has_replica() || step.facts.is_private || !is_serving) return end(one, errc::not_serving, step);
-    if (!may_lose_log(one, step)) return replace_vote(one, step);
+  if (const auto reply = std::exchange(one.reply, std::nullopt)) {
+    const bool was_overtaken = *reply == errc::stale_epoch || *reply == errc::already_running;
+    if (*reply && !was_overtaken) return end(one, *reply, step);
+    if (was_overtaken && step.now >= one.until) return end(one, errc::timed_out, step);
+    one.reached = was_overtaken ? stage::prepare : stage::adopt_view;
+    if (!was_overtaken) one.until = std::max(one.until, step.now + adoption_max);
+  }
+  if (one.reached == stage::change_voter) return;
+  if (!step.settings.has_replica() || step.facts.is_private || !is_serving || step.newest_view().replicas.empty())
+    return end(one, errc::not_serving, step);
+  if (one.reached == stage::prepare) prepare(one, step);
+  // The status of this node should show the new voters when the call ends.
+  if (one.reached == stage::adopt_view && (step.newest_view().epoch >= one.epoch || step.has_reached(one.until))) {
+    one.reached = stage::remove_replica;
+    one.retry_at = step.now;
+  }
+  if (one.reached == stage::remove_replica) remove_replica(one, step);
+  if (one.reached != stage::done) step.wake_at(step.now + replace_retry_interval);
+}
+
+void replace_procedure::prepare(replacement& one, node_step& step) {
+  const replication::view& chain = step.newest_view();
+  const voter_roll roll{chain, step.facts, step.lives};
+  const node_id& gone = one.call.gone;
+  const node_id& by = one.call.by;
+  if (!step.lives.is_present(by) || step.lives.is_of_other_chain(by)) return end(one, errc::unknown_member, step);
+  if (gone != by && (lists_node(chain.replicas, gone) || lists_node(chain.learners, gone))) one.had_replica = true;
+  const bool votes = lists_node(chain.voters, by);
+  const bool gets_vote = lists_node(chain.voters, gone) || (!votes && chain.voters.size() < step.size());
+  const bool is_pointless = votes ? gets_vote && gone != by : !gets_vote && !one.had_replica;
+  if (is_pointless || roll.is_drained(by)) return end(one, errc::invalid_argument, step);
+
+  // Only nodes that have been replicas publish where they vote.
+  const auto voter = roll.as_new_voter(by);
+  const bool needs_copy = !voter || roll.is_dismissed(by) || (one.had_replica && step.lives.is_present(gone));
+  if (needs_copy && !lists_node(chain.replicas, by)) {
+    const bool is_admitted = lists_node(chain.learners, by);
+    if (step.has_reached(one.until)) return end(one, is_admitted ? errc::timed_out : errc::unknown_member, step);
+    if (!is_admitted && is_attempt_due(one, step)) request_change(replication::view_change::add(by), step);
+  } else if (may_lose_log(one, step)) {
     if (!one.census.has_reply() || !step.has_reached(one.until)) return;
     step.log(log_level::error, std::string{last_log_stays_advice});
-    return end(one, errc::last_copy, step);
+    end(one, errc::last_copy, step);
+  } else if (!gets_vote) {
+    one.reached = stage::remove_replica;
+  } else if (!voter) {
+    if (step.has_reached(one.until)) end(one, errc::unknown_member, step);
+  } else if (is_attempt_due(one, step)) {
+    replace_vote(one, *voter, step);
   }
-  if (const auto reply = std::exchange(one.reply, std::nullopt)) {
-    if (*reply || one.reached == stage::change_replicas) return end(one, *reply, step);
-    one.reached = stage::adopt_view;
-    one.until = step.now + adoption_max;
-  }
-  // The status of this node should show the new voters when the call ends.
-  if (one.reached == stage::adopt_view && (step.newest_view().epoch >= one.epoch || step.has_reached(one.until)))
-    replace_copy(one, step);
 }
 
 /// Whether the node that is replaced still runs, and may have the only copy of the replicated log.
@@ -83,40 +114,26 @@ bool replace_procedure::may_lose_log(replacement& one, node_step& step) {
   return !one.census.lacks_log(gone) && std::ranges::none_of(asked, keeps_log);
 }
 
-void replace_procedure::replace_vote(replacement& one, node_step& step) {
-  const replication::view& chain = step.newest_view();
-  const node_id& gone = one.call.gone;
-  const node_id& by = one.call.by;
-  const auto voter = voter_of(by, step);
-  const std::size_t copies = chain.replicas.size() - (lists_node(chain.replicas, gone) ? 1 : 0);
-  const bool has_place = copies < step.settings.expect || lists_node(chain.replicas, by);
-  // Only nodes that belong to the chain publish where they vote. This one is about to.
-  const std::vector<node_id> bound = step.lives.of_a_chain();
-  const bool may_join =
-      has_place && step.lives.is_present(by) && std::find(bound.begin(), bound.end(), by) == bound.end();
-  if (!voter && may_join && !step.has_reached(one.until)) return;
-  if (!voter) return end(one, errc::unknown_member, step);
-  const bool votes = lists_node(chain.voters, gone);
-  // A forced chain begins with one voter, and gets the others one by one.
-  const bool lacks_voters = chain.voters.size() < step.settings.expect && !lists_node(chain.voters, by);
-  if (!votes && !lacks_voters) return replace_copy(one, step);
+void replace_procedure::replace_vote(replacement& one, const replication::member& by, node_step& step) {
+  replication::voter_hand_over what{step.newest_view().voters, step.newest_view().voters};
+  std::erase_if(what.to, [&](const replication::member& each) { return each.id.node == one.call.gone; });
+  what.to.push_back(by);
   one.reached = stage::change_voter;
-  const auto what = votes ? replication::voter_change::replace(gone, *voter) : replication::voter_change::add(*voter);
-  step.act(action::change_voter{{ticket::owner::replace, one.call.call}, what});
+  step.act(action::change_voter{{ticket::owner::replace, one.call.call}, std::move(what)});
 }
 
-/// Drops the replica of the node that is replaced, if the chain still has it. The chain then admits other nodes by
-/// itself, except those that an operator removed.
-void replace_procedure::replace_copy(replacement& one, node_step& step) {
-  const replication::view& chain = step.newest_view();
-  const node_id& gone = one.call.gone;
-  const node_id& by = one.call.by;
-  const bool drops = gone != by && (lists_node(chain.replicas, gone) || lists_node(chain.learners, gone));
-  const bool is_kept_out = std::find(chain.kept_out.begin(), chain.kept_out.end(), by) != chain.kept_out.end();
-  if (!drops && !is_kept_out) return end(one, {}, step);
-  one.reached = stage::change_replicas;
-  step.act(action::change_view{drops ? replication::view_change::remove(gone) : replication::view_change::add(by),
-                               one.call.timeout, ticket{ticket::owner::replace, one.call.call}});
+/// The chain does not admit the removed node again, unless an operator adds it.
+void replace_procedure::remove_replica(replacement& one, node_step& step) {
+  if (!one.had_replica || std::ranges::count(step.newest_view().kept_out, one.call.gone) != 0)
+    return end(one, {}, step);
+  if (step.has_reached(one.until)) return end(one, errc::timed_out, step);
+  if (is_attempt_due(one, step)) request_change(replication::view_change::remove(one.call.gone), step);
+}
+
+bool replace_procedure::is_attempt_due(replacement& one, node_step& step) {
+  if (!step.has_reached(one.retry_at)) return false;
+  one.retry_at = step.now + replace_retry_interval;
+  return true;
 }
 
 void replace_procedure::end(replacement& one, std::error_code error, node_step& step) {

@@ -23,6 +23,7 @@ voter_change_procedure::step voter_change_procedure::answered(const authority_an
   if (are_same_voters(proposed_, newest_.voters)) return result{{}, newest_};
   const auto* const planned = std::get_if<voter_hand_over>(&what_);
   if (planned != nullptr && !are_same_voters(planned->from, newest_.voters)) return result{errc::stale_epoch};
+  if (planned != nullptr && planned->epoch != 0 && planned->epoch != newest_.epoch) return result{errc::stale_epoch};
   auto wanted = planned != nullptr ? next_voters(*planned) : next_voters(newest_.voters, std::get<voter_change>(what_));
   if (!wanted) return result{errc::invalid_argument};
   if (are_same_voters(*wanted, newest_.voters)) return result{{}, newest_};  // it happened already

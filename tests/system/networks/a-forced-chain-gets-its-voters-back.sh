@@ -1,6 +1,6 @@
 #!/bin/bash
 # Two of three agents are lost together with their directories, and the last one forces a new chain with one voter. The
-# lost machine b returns as another node, and a new one joins. Both become voters, as the status advises. Then the chain
+# lost machine b returns as another node, and a new one joins. Both become voters automatically. Then the chain
 # continues without the agent that forced it.
 . "$(dirname "$0")/lab.sh"
 
@@ -11,7 +11,6 @@ start() { # <name> <last byte of its address>
 }
 can_stop() { call can-stop --name "$1" >/dev/null 2>&1; }
 writes() { call put "$2" "$2" --name "$1" --timeout 2s >/dev/null 2>&1; }
-advises() { call chain status --name "$1" 2>&1 | grep -q "of 3 voters.*artillery chain replace"; }
 
 for one in 1 2 3 4; do host "m$one" "10.9.0.$one/24"; done
 start a 1
@@ -26,9 +25,6 @@ call chain repair --force --yes --name a >/dev/null 2>&1 || wrong "no chain was 
 
 start b 2
 start d 4
-within 30 advises a || wrong "the status does not say that voters are missing: $(call chain status --name a)"
-within 30 call chain replace b b --name a || wrong "b does not vote again"
-within 30 call chain replace c d --name a || wrong "d does not vote"
 within 40 can_stop a || wrong "the chain is not complete: $(call chain status --name a)"
 end "${process[a]}"
 within 40 writes b second || wrong "the chain does not continue without a: $(call chain status --name b)"

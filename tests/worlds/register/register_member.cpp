@@ -172,7 +172,7 @@ std::optional<replication::view> member_program::next_view(bool drops) {
   const std::uint64_t draw = random_.next();
   const bool is_open_tail = is_tail() && opened_ == view_.epoch;
   if (drops && driving_.hand_overs != 0 && random_.chance(driving_.hand_overs, 100)) {
-    next.voters = next_voters();
+    next.voters = driving_.draws_any_voters ? any_voters() : next_voters();
   } else if (drops && is_open_tail && fate != 0) {
     const replication::member& one = all[static_cast<std::size_t>(draw % all.size())];
     const bool is_in = std::any_of(next.replicas.begin(), next.replicas.end(),
@@ -211,6 +211,14 @@ std::vector<replication::member> member_program::next_voters() {
   } else {
     next[static_cast<std::size_t>(place)] = chosen;
   }
+  return next;
+}
+
+/// Draws one to five voters, whatever the present ones are.
+std::vector<replication::member> member_program::any_voters() {
+  std::vector<replication::member> next = others_.voters();
+  const std::uint64_t count = random_.between(1, 5);
+  while (next.size() > count) next.erase(next.begin() + static_cast<std::ptrdiff_t>(random_.below(next.size())));
   return next;
 }
 

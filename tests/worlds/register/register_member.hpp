@@ -40,7 +40,8 @@ struct member_driving {
   std::uint64_t swaps = 30;                           ///< per cent of these actions
   std::uint64_t forgets = 5;                          ///< per cent of its questions that it drops soon
   bool asks_for_early_end = true;
-  std::uint64_t hand_overs = 0;  ///< per cent of its proposals that change the voters
+  std::uint64_t hand_overs = 0;   ///< per cent of its proposals that change the voters
+  bool draws_any_voters = false;  ///< these replace the whole list, not one voter
 };
 
 /// A user of the register, in the place of a replica. It proposes views, adopts chosen ones, and keeps a lease by
@@ -94,6 +95,7 @@ private:
   void renew(time_point now, effects<replication::register_event>& out);
   [[nodiscard]] std::optional<replication::view> next_view(bool drops);
   [[nodiscard]] std::vector<replication::member> next_voters();
+  [[nodiscard]] std::vector<replication::member> any_voters();
   void handle_events(time_point now, network_effects& out);
   void told(const replication::authority_answer& answer, time_point now, network_effects& out);
   void adopt(const replication::chosen_view& chosen, time_point now, network_effects& out);

@@ -63,7 +63,11 @@ void draw_hand_overs(register_swarm& s, detail::random random) {
   const std::uint64_t per_cent = random.between(5, 60);
   if (!changes || s.old_voters != 0 || s.has_other_founder) return;
   s.spares = spares;
-  for (member_driving& one : s.driving) one.hand_overs = per_cent;
+  const bool draws_any = random.chance(1, 3);
+  for (member_driving& one : s.driving) {
+    one.hand_overs = per_cent;
+    one.draws_any_voters = draws_any;
+  }
   for (std::size_t i = 0; i < register_swarm::spares_max; ++i) s.clock_drift.push_back(0);
 }
 

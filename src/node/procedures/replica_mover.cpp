@@ -1,0 +1,137 @@
+#include "node/procedures/replica_mover.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "node/mutant.hpp"
+
+namespace artillery::detail {
+
+namespace {
+
+constexpr duration move_interval = std::chrono::seconds{1};
+/// An operator may have added one replica beyond the size. A move needs another one.
+constexpr std::size_t surplus_replicas_max = 2;
+
+/// Whether one zone has all replicas, although the votes would survive its failure. Restarts can lead there, since the
+/// chain admits any spare node.
+bool is_stranded(const voter_roll& roll, const node_step& step) {
+  const replication::view& chain = step.newest_view();
+  const std::string_view zone = roll.zone_of(chain.replicas.front().id.node);
+  return step.settings.replace_voters && !mutant(node_mutation::voters_ignore_zones) && !zone.empty() &&
+         chain.replicas.size() >= step.size() && roll.count_in(zone, chain.replicas) == chain.replicas.size() &&
+         2 * roll.count_in(zone, chain.voters) < chain.voters.size();
+}
+
+/// Returns the members whose admission would let a vote or a replica move. Those in emptier zones come first.
+std::vector<node_id> useful_spares(const std::vector<outgoing_voter>& outgoing, const voter_roll& roll,
+                                   const node_step& step) {
+  const replication::view& chain = step.newest_view();
+  const bool has_drained =
+      chain.replicas.size() == step.size() &&
+      std::ranges::any_of(chain.replicas, [&](const auto& each) { return roll.is_drained(each.id.node); });
+  const bool needs_zone = is_stranded(roll, step);
+  if (outgoing.empty() && !has_drained && !needs_zone) return {};
+  std::vector<node_id> spares = step.lives.others();
+  std::erase_if(spares, [&](const node_id& who) {
+    if (lists_node(chain.replicas, who) || roll.is_dismissed(who) || !step.lives.is_alive(who)) return true;
+    if (has_drained) return false;
+    if (lists_node(chain.voters, who)) return !needs_zone || roll.count_in(roll.zone_of(who), chain.replicas) != 0;
+    return std::ranges::none_of(outgoing, [&](const outgoing_voter& each) {
+      return each.why != outgoing_voter::ground::zone || roll.spreads(each.node, who);
+    });
+  });
+  std::vector<replication::member> staying = chain.voters;
+  std::erase_if(staying, [&](const auto& each) { return !outgoing.empty() && each.id.node == outgoing.front().node; });
+  std::ranges::sort(spares, {},
+                    [&](const node_id& who) { return std::pair{roll.count_in(roll.zone_of(who), staying), who}; });
+  return spares;
+}
+
+/// Whether `size` other replicas are healthy and complete, and the chain stays on disk without this one.
+bool can_spare_own_copy(const size_answers& answers, const node_step& step) {
+  const replication::replica_status& here = step.facts.replica;
+  std::size_t copies = 0;
+  bool stays_durable = !step.settings.stores_objects;
+  for (const replication::member& each : here.view.replicas) {
+    const auto found = answers.find(each.id.node);
+    if (found == answers.end() || step.lives.is_own(each.id.node)) continue;
+    const size_answer& other = found->second;
+    const bool is_healthy = other.is_older || (other.epoch == here.view.epoch && other.can_host && other.is_sound);
+    if (!is_healthy || ((here.machine || here.has_log_entries) && !other.has_log)) continue;
+    ++copies;
+    stays_durable = stays_durable || other.is_durable;
+  }
+  return copies >= step.size() && stays_durable && here.view.storage != replication::storage_mode::syncing;
+}
+
+}  // namespace
+
+void replica_mover::update(const std::vector<outgoing_voter>& outgoing, bool is_hand_over_due, node_step& step) {
+  const replication::view& chain = step.newest_view();
+  if (step.facts.replica.view.epoch != chain.epoch) return;
+  const voter_roll roll{chain, step.facts, step.lives};
+  note_own_place(roll, step);
+  if (!step.is_chain_replica() || step.is_shrinking() || is_hand_over_due || !chain.learners.empty()) return;
+  if (yields_ && chain.replicas.size() > step.size()) return withdraw(step);
+  // A replica that has just joined may be the successor. It has yet to publish where it votes.
+  const bool are_all_known = std::ranges::all_of(
+      chain.replicas, [&](const auto& each) { return roll.as_new_voter(each.id.node).has_value(); });
+  const bool has_room =
+      chain.replicas.size() >= step.size() && chain.replicas.size() < step.size() + surplus_replicas_max;
+  if (are_all_known && has_room && step.lives.is_own(chain.replicas.back().id.node)) admit(outgoing, roll, step);
+}
+
+/// A replica that an operator has added stays, unless it gives up a vote, or stood in for a voter that was replaced.
+void replica_mover::note_own_place(const voter_roll& roll, const node_step& step) {
+  const replication::view& chain = step.newest_view();
+  const node_id& own = step.settings.id;
+  const bool is_displaced = std::ranges::any_of(std::exchange(voters_, chain.voters), [&](const auto& former) {
+    const node_id& who = former.id.node;
+    return !lists_node(chain.voters, who) && (who == own || !lists_node(chain.replicas, who));
+  });
+  const bool has_surplus = chain.replicas.size() + chain.learners.size() > step.size();
+  const bool is_unwanted = roll.is_drained(own) || is_stranded(roll, step);
+  const bool may_yield = step.is_chain_replica() && !lists_node(chain.voters, own) && !step.is_shrinking();
+  yields_ = may_yield && (is_unwanted || (has_surplus && (yields_ || is_displaced)));
+}
+
+/// No event reports that a node asks to join, so the tail keeps looking while a useful member is present.
+void replica_mover::admit(const std::vector<outgoing_voter>& outgoing, const voter_roll& roll, node_step& step) {
+  std::vector<node_id> spares = useful_spares(outgoing, roll, step);
+  if (spares.empty()) return;
+  step.wake_at(step.now + move_interval);
+  const replication::replica_status& here = step.facts.replica;
+  std::erase_if(spares, [&](const node_id& who) {
+    const auto is_paused = [&](const replication::readmission& each) { return each.node == who && each.at > step.now; };
+    return !lists_node(here.candidates, who) || std::ranges::any_of(here.readmissions, is_paused);
+  });
+  if (spares.empty() || !step.has_reached(admits_at_)) return;
+  const auto answers = spares_.poll(spares, {ticket::owner::voters, of_spares}, step);
+  if (!answers) return;
+  admits_at_ = step.now + move_interval;
+  const bool needs_disk = here.view.storage != replication::storage_mode::memory;
+  const auto chosen = std::ranges::find_if(spares, [&](const node_id& who) {
+    const auto found = answers->find(who);
+    if (found == answers->end()) return false;
+    return found->second.can_host && found->second.is_sound && (found->second.is_durable || !needs_disk);
+  });
+  if (chosen == spares.end()) return;
+  step.log(log_level::info, step.lives.name_of(*chosen) + " is admitted, to take the place of another node");
+  step.act(action::change_view{replication::view_change::add(*chosen), move_interval});
+}
+
+void replica_mover::withdraw(node_step& step) {
+  const replication::view& chain = step.newest_view();
+  step.pending.push_back(step.lives.name_of(step.settings.id) + " keeps its replica until the others are complete");
+  if (!step.has_reached(withdraws_at_)) return;
+  const auto answers = replicas_.poll(nodes_in_view(chain), {ticket::owner::voters, of_replicas}, step);
+  if (!answers || !can_spare_own_copy(*answers, step)) return;
+  withdraws_at_ = step.now + move_interval;
+  step.wake_at(withdraws_at_);
+  step.log(log_level::info, "another node has taken the place of this one, which becomes a spare");
+  step.act(action::change_view{replication::view_change::withdraw(chain.epoch), move_interval});
+}
+
+}  // namespace artillery::detail

@@ -1,0 +1,35 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "node/procedures/size_census.hpp"
+#include "node/procedures/voter_plan.hpp"
+
+namespace artillery::detail {
+
+/// Moves a replica to a spare node, so that a vote can follow. The tail admits the spare beyond the chain's size, and
+/// the replica that has become surplus withdraws afterwards. The chain never has fewer copies than before.
+class replica_mover {
+public:
+  void on_reply(const node_reply& reply) { (reply.of.number == of_spares ? spares_ : replicas_).on_reply(reply); }
+  void update(const std::vector<outgoing_voter>& outgoing, bool is_hand_over_due, node_step& step);
+
+private:
+  // Numbers of tickets; 0 is that of `voter_keeper`.
+  static constexpr std::uint64_t of_spares = 1;
+  static constexpr std::uint64_t of_replicas = 2;
+
+  void note_own_place(const voter_roll& roll, const node_step& step);
+  void admit(const std::vector<outgoing_voter>& outgoing, const voter_roll& roll, node_step& step);
+  void withdraw(node_step& step);
+
+  std::vector<replication::member> voters_;  ///< at the last update
+  bool yields_ = false;                      ///< this replica withdraws if the chain has more than its size
+  time_point admits_at_{};
+  time_point withdraws_at_{};
+  size_census spares_;
+  size_census replicas_;
+};
+
+}  // namespace artillery::detail

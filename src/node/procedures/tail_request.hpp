@@ -1,0 +1,19 @@
+#pragma once
+
+#include <string_view>
+
+#include "node/node_step.hpp"
+
+// Only the tail can admit a node, and only a replica can remove one. Other nodes send it a request. There is no reply:
+// the sender watches the view, and repeats its request.
+
+namespace artillery::detail {
+
+inline constexpr std::string_view tail_request_topic = "artillery.change";
+
+/// `what` adds or removes a node.
+void request_change(const replication::view_change& what, node_step& step);
+/// Ignores senders that have no part in the chain and do not ask to join it, such as clients.
+void serve_tail_request(const membership::message& request, node_step& step);
+
+}  // namespace artillery::detail

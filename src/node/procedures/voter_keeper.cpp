@@ -1,0 +1,102 @@
+#include "node/procedures/voter_keeper.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "node/mutant.hpp"
+
+namespace artillery::detail {
+
+namespace {
+
+constexpr duration hand_over_pause_min = std::chrono::milliseconds{250};
+constexpr duration hand_over_pause_max = std::chrono::seconds{8};
+
+/// A replica of release 0.1 would not find the next voters.
+bool has_fixed_voters(const node_step& step) {
+  return std::ranges::any_of(step.facts.replica.without_storage,
+                             [&](const auto& each) { return lists_node(step.newest_view().replicas, each.node); });
+}
+
+void report_drained_nodes(node_step& step) {
+  const replication::view& chain = step.newest_view();
+  for (const node_id& each : step.facts.drained) {
+    const bool votes = lists_node(chain.voters, each);
+    if (!votes && !lists_node(chain.replicas, each)) continue;
+    step.pending.push_back(step.lives.name_of(each) + " is drained, but still " +
+                           (votes ? "votes in" : "has a replica of") +
+                           " the root (if this lasts, start another node with a directory, or resize the root)");
+  }
+}
+
+}  // namespace
+
+void voter_keeper::on_reply(const node_reply& reply) {
+  if (reply.of.number != 0) return mover_.on_reply(reply);
+  reply_ = reply.error;
+}
+
+void voter_keeper::update(node_step& step) {
+  if (const auto reply = std::exchange(reply_, std::nullopt)) end_hand_over(*reply, step);
+  const replication::view& chain = step.newest_view();
+  if (!step.settings.has_replica() || step.facts.is_private || chain.voters.empty()) return;
+  report_drained_nodes(step);
+  // Without a majority, this node may be the one that is cut off.
+  if (!has_majority(chain, step.lives) || has_fixed_voters(step)) return missing_since_.clear();
+  const voter_roll roll{chain, step.facts, step.lives};
+  const voter_plan plan{step, find_lost_voters(roll, step), failed_};
+  const auto next = plan.next();
+  mover_.update(plan.outgoing(), next.has_value(), step);
+  if (!next) return;
+  step.pending.push_back(next->summary + (last_error_ ? " (last attempt: " + last_error_.message() + ')' : ""));
+  const bool is_head = step.is_chain_replica() && chain.replicas.front().id == step.facts.replica.self;
+  if (is_head && !proposed_ && step.has_reached(retry_at_)) hand_over(*next, roll, step);
+}
+
+std::vector<node_id> voter_keeper::find_lost_voters(const voter_roll& roll, node_step& step) {
+  const bool is_on = step.settings.replace_voters || mutant(node_mutation::ignores_replace_voters);
+  if (!is_on || mutant(node_mutation::never_replaces_voter)) return {};
+  const chain_lives& lives = step.lives;
+  auto before = std::exchange(missing_since_, {});
+  std::vector<node_id> lost;
+  for (const replication::member& each : step.newest_view().voters) {
+    const node_id& who = each.id.node;
+    // The chain would have dropped a replica that has failed, whatever membership reports.
+    if (roll.works(each) || (lists_node(step.newest_view().replicas, who) && !lives.has_lost_vote(each))) continue;
+    const time_point since = missing_since_[each.id] = before.try_emplace(each.id, step.now).first->second;
+    const bool has_stopped = lives.has_lost_vote(each) || (lives.is_gone(who) && !lives.has_failed(who));
+    const bool cannot_return = (has_stopped && !lives.keeps_vote(who)) || mutant(node_mutation::replaces_voter_early);
+    if (cannot_return || step.has_reached(since + step.settings.replace_after)) lost.push_back(who);
+  }
+  return lost;
+}
+
+void voter_keeper::hand_over(const planned_voters& plan, const voter_roll& roll, node_step& step) {
+  const replication::view& chain = step.newest_view();
+  replication::voter_hand_over what{chain.voters, plan.next};
+  what.epoch = chain.epoch;
+  // New voters always have to answer. So only a shorter list could tolerate fewer failures than planned.
+  if (!step.staying().empty()) what.answers_min = roll.count_working(plan.next);
+  proposed_ = plan.next;
+  step.log(log_level::info, plan.summary);
+  step.act(action::change_voter{{ticket::owner::voters}, std::move(what)});
+}
+
+/// After a success, the pause lets the replica here learn of the view.
+void voter_keeper::end_hand_over(std::error_code error, node_step& step) {
+  const bool has_failed = error && error != errc::stale_epoch && error != errc::already_running;
+  last_error_ = has_failed ? error : std::error_code{};
+  pause_ = has_failed ? std::clamp(2 * pause_, hand_over_pause_min, hand_over_pause_max) : hand_over_pause_min;
+  retry_at_ = step.now + pause_;
+  const std::vector<replication::member> proposed = std::exchange(proposed_, std::nullopt).value();
+  if (!error) failed_.clear();
+  if (!has_failed) return;
+  for (const replication::member& each : proposed) {
+    if (each.id.incarnation != 0) continue;
+    std::erase(failed_, each.id.node);
+    failed_.push_back(each.id.node);
+  }
+}
+
+}  // namespace artillery::detail

@@ -1,0 +1,122 @@
+#include "node/procedures/voter_plan.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "node/mutant.hpp"
+
+namespace artillery::detail {
+
+namespace {
+
+const char* reason_to_leave(outgoing_voter::ground why) noexcept {
+  switch (why) {
+    case outgoing_voter::ground::lost: return " is gone, or has lost its vote";
+    case outgoing_voter::ground::dismissed: return " was drained or removed";
+    case outgoing_voter::ground::zone: return " shares its zone with too many voters";
+  }
+  return "";
+}
+
+}  // namespace
+
+voter_plan::voter_plan(const node_step& step, const std::vector<node_id>& lost, const std::vector<node_id>& failed)
+    : step_{step}, chain_{step.newest_view()}, roll_{chain_, step.facts, step.lives}, failed_{failed} {
+  for (const node_id& each : lost) outgoing_.push_back({each, outgoing_voter::ground::lost});
+  for (const replication::member& each : chain_.voters) {
+    if (!roll_.is_dismissed(each.id.node)) continue;
+    outgoing_.insert(roll_.works(each) ? outgoing_.end() : outgoing_.begin(),
+                     {each.id.node, outgoing_voter::ground::dismissed});
+  }
+  const bool is_whole = outgoing_.empty() && roll_.count_working(chain_.voters) == chain_.voters.size() &&
+                        chain_.voters.size() >= step.size() && !step.is_shrinking();
+  if (is_whole && step.settings.replace_voters && !mutant(node_mutation::voters_ignore_zones))
+    add_voters_of_dominant_zone();
+}
+
+/// An operator who names the nodes to keep may be about to stop all others.
+void voter_plan::add_voters_of_dominant_zone() {
+  const std::string_view zone = roll_.dominant_zone();
+  if (zone.empty()) return;
+  for (const replication::member& each : chain_.voters) {
+    const node_id& who = each.id.node;
+    if (roll_.zone_of(who) != zone || std::ranges::count(step_.known_size.keep, who) != 0) continue;
+    const bool is_head = who == chain_.replicas.front().id.node;
+    outgoing_.insert(is_head ? outgoing_.end() : outgoing_.begin(), {who, outgoing_voter::ground::zone});
+  }
+}
+
+std::optional<planned_voters> voter_plan::next() const {
+  if (!step_.staying().empty()) return shrink();
+  for (const outgoing_voter& each : outgoing_) {
+    auto next = swap(each, chain_.voters);
+    if (!next) continue;
+    if (mutant(node_mutation::swaps_two_voters)) next = swap(outgoing_.back(), *next).value_or(*next);
+    return describe(*std::move(next), step_.lives.name_of(each.node) + reason_to_leave(each.why));
+  }
+  return grow();
+}
+
+std::optional<planned_voters> voter_plan::shrink() const {
+  voters next;
+  for (const node_id& each : step_.staying()) {
+    const auto vote = std::ranges::find(chain_.voters, each, [](const auto& one) { return one.id.node; });
+    const auto voter = vote != chain_.voters.end() && roll_.works(*vote) ? *vote : roll_.as_new_voter(each);
+    if (!voter) return std::nullopt;
+    next.push_back(*voter);
+  }
+  if (std::ranges::is_permutation(next, chain_.voters)) return std::nullopt;
+  return describe(std::move(next), "the size of the chain is " + std::to_string(step_.size()));
+}
+
+/// Below the size, only odd numbers are used: one more voter would raise the majority, and tolerate no more failures.
+std::optional<planned_voters> voter_plan::grow() const {
+  voters next = chain_.voters;
+  while (next.size() < step_.size()) {
+    const auto added = best_of(roll_.successors(), next);
+    if (!added) break;
+    next.push_back(*added);
+  }
+  if (next.size() < step_.size() && next.size() % 2 == 0) next.pop_back();
+  if (next.size() <= chain_.voters.size()) return std::nullopt;
+  if (!step_.is_resized() && !keeps_durability(next)) return std::nullopt;
+  return describe(std::move(next), "the size of the chain is " + std::to_string(step_.size()));
+}
+
+std::optional<voter_plan::voters> voter_plan::swap(const outgoing_voter& leaving, voters next) const {
+  if (std::erase_if(next, [&](const auto& each) { return each.id.node == leaving.node; }) == 0) return std::nullopt;
+  if (leaving.why == outgoing_voter::ground::lost && mutant(node_mutation::removes_absent_voter)) return next;
+  voters candidates = roll_.successors();
+  std::erase_if(candidates, [&](const replication::member& each) {
+    const bool is_weaker = step_.lives.keeps_vote(leaving.node) && !step_.lives.keeps_vote(each.id.node);
+    return leaving.why == outgoing_voter::ground::zone && (is_weaker || !roll_.spreads(leaving.node, each.id.node));
+  });
+  const auto successor = best_of(std::move(candidates), next);
+  if (!successor) return std::nullopt;
+  next.push_back(*successor);
+  return keeps_durability(next) ? std::optional{std::move(next)} : std::nullopt;
+}
+
+/// Prefers a node with a directory, then one without a recent failure, then an emptier zone, then the older replica.
+std::optional<replication::member> voter_plan::best_of(voters candidates, const voters& beside) const {
+  std::erase_if(candidates, [&](const auto& each) { return lists_node(beside, each.id.node); });
+  if (candidates.empty()) return std::nullopt;
+  return *std::ranges::min_element(candidates, {}, [&](const replication::member& each) {
+    const node_id& who = each.id.node;
+    const auto recency = failed_.rend() - std::find(failed_.rbegin(), failed_.rend(), who);
+    return std::tuple{!step_.lives.keeps_vote(who), recency, roll_.count_in(roll_.zone_of(who), beside)};
+  });
+}
+
+bool voter_plan::keeps_durability(const voters& next) const {
+  return roll_.is_durable(next) || !roll_.is_durable(chain_.voters);
+}
+
+planned_voters voter_plan::describe(voters next, const std::string& reason) const {
+  std::vector<node_id> nodes;
+  for (const replication::member& each : next) nodes.push_back(each.id.node);
+  return {std::move(next), "the votes go to " + step_.lives.names_of(nodes) + ", since " + reason};
+}
+
+}  // namespace artillery::detail

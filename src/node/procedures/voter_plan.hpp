@@ -1,0 +1,54 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/node_step.hpp"
+#include "node/voter_roll.hpp"
+
+namespace artillery::detail {
+
+/// A voter whose vote should go to another node.
+struct outgoing_voter {
+  enum class ground : std::uint8_t { lost, dismissed, zone };
+  node_id node;
+  ground why{};
+};
+
+struct planned_voters {
+  std::vector<replication::member> next;  ///< as in `voter_hand_over::to`
+  std::string summary;                    ///< for the log and the status
+};
+
+/// Chooses the next voters of the newest view, within one step. docs/internals/node.md has the rules.
+class voter_plan {
+public:
+  /// `lost`: voters that have not worked for `replace_after`. `failed`: new voters of failed hand-overs, oldest first.
+  voter_plan(const node_step& step, const std::vector<node_id>& lost, const std::vector<node_id>& failed);
+
+  /// Returns the hand-over that is due and possible now.
+  [[nodiscard]] std::optional<planned_voters> next() const;
+  /// The most urgent one comes first.
+  [[nodiscard]] const std::vector<outgoing_voter>& outgoing() const noexcept { return outgoing_; }
+
+private:
+  using voters = std::vector<replication::member>;
+
+  void add_voters_of_dominant_zone();
+  [[nodiscard]] std::optional<planned_voters> shrink() const;
+  [[nodiscard]] std::optional<planned_voters> grow() const;
+  [[nodiscard]] std::optional<voters> swap(const outgoing_voter& leaving, voters next) const;
+  [[nodiscard]] std::optional<replication::member> best_of(voters candidates, const voters& beside) const;
+  [[nodiscard]] bool keeps_durability(const voters& next) const;
+  [[nodiscard]] planned_voters describe(voters next, const std::string& reason) const;
+
+  const node_step& step_;
+  const replication::view& chain_;
+  voter_roll roll_;
+  const std::vector<node_id>& failed_;
+  std::vector<outgoing_voter> outgoing_;
+};
+
+}  // namespace artillery::detail
