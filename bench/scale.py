@@ -13,11 +13,14 @@ from clusters.chain import ARTILLERY
 from clusters.etcd import ETCD
 from clusters.machine_report import print_table
 from clusters.redis_cluster import REDIS
+from clusters.scale_lone import lone_rows
 from clusters.scale_pauses import crash_rows, idle_rows, move_rows
+from clusters.scale_resize import resize_rows
 from clusters.scale_speed import speed_rows
 from clusters.site import executable, positive, run_facts, run_program, some_of
 
-GROUPS = {"speed": speed_rows, "crash": crash_rows, "move": move_rows, "idle": idle_rows}
+GROUPS = {"speed": speed_rows, "crash": crash_rows, "move": move_rows, "idle": idle_rows, "resize": resize_rows,
+          "lone": lone_rows}
 
 
 def sizes(text: str) -> list[int]:
@@ -39,6 +42,7 @@ def arguments() -> argparse.Namespace:
     add("--times", type=positive, default=3, help="trials of each kind of crash")
     add("--dir", default="/dev/shm", help="where the nodes keep their data")
     add("--artillery", type=executable, default=ARTILLERY, help="path of the agent")
+    add("--baseline", type=executable, help="path of another build of the agent, to compare a lone node with")
     add("--redis", default=REDIS, help="path of redis-server")
     add("--etcd", default=ETCD, help="path of etcd")
     add("--keep", type=Path, metavar="DIR", help="keep the logs of crashes and moves there")
@@ -61,7 +65,7 @@ def main() -> bool:
     if given.format == "json":
         print(json.dumps([row | run_facts() | {"dir": given.dir, "share": given.share} for row in rows], indent=2))
     else:
-        print(f"three synced copies in {given.dir}; for speeds, each node has {given.share} % of a processor")
+        print(f"synced data in {given.dir}; for speeds, each node has {given.share} % of a processor")
         print_table(rows)
     missed = sum(not row["met"] for row in rows)
     sys.stdout.flush()

@@ -53,8 +53,12 @@ def reads(address: Address, keys: list[bytes]) -> Stream:
     return Stream(address, batches, b"$%d\r\n%s\r\n" % (len(VALUE), VALUE) * DEPTH)
 
 
-def single_writes(address: Address, key: bytes) -> Stream:
-    return Stream(address, [command(b"SET", key, VALUE)], b"+OK\r\n", pause=0.005)
+def single_writes(address: Address, key: bytes, pause: float = 0.005) -> Stream:
+    return Stream(address, [command(b"SET", key, VALUE)], b"+OK\r\n", pause)
+
+
+def single_reads(address: Address, key: bytes, pause: float) -> Stream:
+    return Stream(address, [command(b"GET", key)], b"$%d\r\n%s\r\n" % (len(VALUE), VALUE), pause)
 
 
 class Load:

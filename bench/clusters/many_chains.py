@@ -11,18 +11,38 @@ from .site import Site
 
 class ManyChains:
     def __init__(self, site: Site, program: str, nodes: int, chains: int, etcd: str = "") -> None:
-        """`etcd` has the URLs of its members. Without it, the views are in a root of three."""
-        self._count = chains
-        self._hosts = {f"n{i}": f"127.0.0.{i}" for i in range(1, nodes + 1)}
-        self.names = list(self._hosts)
-        options = ["--expect", "3", "--chains", str(chains), "--replication-port", "7947", "--seed", "127.0.0.1:7946",
-                   "--no-discovery", "--preset", "lan", "--log-level", "info",
-                   *(["--authority", f"etcd:{etcd}"] if etcd else [])]
-        self._agents = {name: Agent(site, name, program, options) for name in self.names}
-        for name, host in self._hosts.items():
-            self._agents[name].launch("--bind", f"{host}:7946", "--redis", host)
+        """`etcd` has the URLs of its members. Without it, the views are in a root of up to three nodes."""
+        self._site, self._program, self._count = site, program, chains
+        self._options = ["--chains", str(chains), "--replication-port", "7947", "--seed", "127.0.0.1:7946",
+                         "--no-discovery", "--preset", "lan", "--log-level", "info",
+                         *(["--authority", f"etcd:{etcd}"] if etcd else [])]
+        self._hosts: dict[str, str] = {}
+        self._agents: dict[str, Agent] = {}
+        self.names: list[str] = []
         self.status: dict[str, Any] = {}
+        self.add_nodes(nodes, expect=min(nodes, 3))
         self.await_rest(nodes)
+
+    def add_nodes(self, count: int, expect: int = 3) -> None:
+        """Returns when the first agent lists them as members."""
+        for _ in range(count):
+            number = len(self._hosts) + 1
+            name, host = f"n{number}", f"127.0.0.{number}"
+            self.names.append(name)
+            self._hosts[name] = host
+            self._agents[name] = Agent(self._site, name, self._program, self._options)
+            self._agents[name].launch("--expect", expect, "--bind", f"{host}:7946", "--redis", host)
+        first = self._agents[self.names[0]]
+        first.wait_until("all nodes are members", lambda: first.status().get("members") == len(self.names))
+
+    def remove_nodes(self, names: list[str]) -> None:
+        """Drains these nodes together, and then stops them."""
+        for name in names:
+            self.ask("drain", name, "--no-wait")
+        self.ask("chain", "wait", "--timeout", "3m")
+        for name in names:
+            self._agents[name].stop()
+            self.names.remove(name)
 
     def ask(self, *words: str) -> str:
         return self._agents[self.names[0]].run(*words, timeout=None).stdout

@@ -55,6 +55,15 @@ class Cell:
         return [[by_id.get(each) for each in chain["replicas"]]
                 for chain in asked.ask("status", survey=True)["chains"]["chains"]]
 
+    def voters(self, asked):
+        """Returns the ids of the voters of the only chain or the root. With etcd there are none."""
+        return {each["id"] for each in (asked.status().get("chain") or {}).get("voters", [])}
+
+    def runs_on(self, *nodes):
+        """Whether exactly these nodes have the replicas of each chain, and the votes."""
+        return (all(set(each) == set(nodes) for each in self.chains(nodes[0])) and
+                (self.etcd or self.voters(nodes[0]) == {node.id for node in nodes}))
+
     def mark_copy_of(self, node):
         """Returns writes that `node` must have, since it was a replica after they were acknowledged."""
         mark = self.ledger.mark()

@@ -165,7 +165,9 @@ node_config config_of(const json& settings) {
   config.cluster = settings.at("cluster");
   config.name = settings.at("name");
   config.directory = settings.at("directory");
-  config.expect = 3;
+  config.expect = settings.at("expect");
+  if (const json& seconds = settings.at("replace_after"); !seconds.is_null())
+    config.replace_after = std::chrono::seconds{seconds.get<int>()};
   config.discover = false;
   config.bind = parse_endpoint(settings.at("bind").get<std::string>()).value();
   config.replication_port = settings.at("replication_port");

@@ -27,7 +27,8 @@ class Host(Agent):
         self.disk, self.directory = self.directory, self.directory / "node"
         self.data_socket = self.socket.with_suffix(".data") if configuration.state_machine else self.socket
         self.delay_file = self.socket.with_suffix(".delay")
-        self.options += ["--cluster", "suite", "--expect", 3, "--insecure", "--log-level", "info"]
+        self.expect, self.replace_after = 3, None  # seconds; None is the default
+        self.options += ["--cluster", "suite", "--insecure", "--log-level", "info"]
         self.options += ["--chains", configuration.chains] if configuration.chains else []
         self.options += ["--engine", "rocksdb"] if configuration.rocksdb else []
         self.disk.mkdir()
@@ -39,11 +40,13 @@ class Host(Agent):
 
     def command_line(self):
         if not self.configuration.state_machine:
-            return super().command_line()
+            replacing = ["--replace-after", f"{self.replace_after}s"] if self.replace_after else []
+            return [*super().command_line(), "--expect", self.expect, *replacing]
         database = self.disk / "data.sqlite" if self.configuration.state_machine == "disk" else ""
         return [self.programs.embedded_node, json.dumps({
             "cluster": "suite", "name": self.name, "directory": self.directory, "database": database,
             "bind": self.address, "replication_port": self.replication_port, "seeds": self.seeds,
+            "expect": self.expect, "replace_after": self.replace_after,
             "socket": self.socket, "data_socket": self.data_socket}, default=str)]
 
     def client(self):

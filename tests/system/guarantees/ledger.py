@@ -20,7 +20,7 @@ class Ledger:
     def __init__(self):
         self.floors, self.sent, self.sizes, self.keys, self.erased = {}, {}, {}, [], set()
         self.violations, self.last_error = [], ""
-        self.writes = self.reads = 0
+        self.writes = self.reads = self.failures = 0
         self._numbers, self._lock = itertools.count(), threading.Lock()
 
     def new_key(self, size=20, tag=""):
@@ -80,5 +80,6 @@ class Ledger:
             reply = {"ok": False, "error": {"message": str(error)}}
         if reply["ok"]:
             return reply
+        self.failures += 1
         self.last_error = reply["error"]["message"]
         return None

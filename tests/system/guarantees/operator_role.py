@@ -33,12 +33,13 @@ class Operator:
             wait_until(f"{at.name} reports {' or '.join(codes)}", is_reported, interval=0.3, ignoring=(Failure,))
 
     def sees_health(self, follows_advice=False):
-        """Waits until no running node has a problem, and any one could be stopped."""
+        """Waits until no running node has a problem, and any one of several could be stopped."""
         def is_healthy():
             nodes = self._cluster.running()
             found = [f"{node.name}: {each['code']}: {each['text']}" for node in nodes for each in self.problems(node)]
-            if not found and not (stop := nodes[0].ask("can_stop", timeout_ms=3000)).get("can_stop"):
-                found = [str(stop)]
+            if not found and len(nodes) > 1:
+                stop = nodes[0].ask("can_stop", timeout_ms=3000)
+                found = [] if stop.get("can_stop") else [str(stop)]
             if found and follows_advice:
                 self.follow_advice()
             check(not found, "\n".join(found))

@@ -222,6 +222,79 @@ def all_full_then_enlarged(cell):
     cell.write_blocks(cell.cluster.nodes[1], mib=20)
 
 
+# ---- growth ----
+
+def resize(cell, *nodes):
+    """Makes these nodes the whole cluster. No call may fail meanwhile. The other nodes are then switched off."""
+    asked, surplus = nodes[0], [node for node in cell.cluster.running() if node not in nodes]
+    failures = cell.ledger.failures
+    with cell.load():
+        for node in nodes:
+            if not node.is_running():
+                node.start()
+        cell.wait_until("all nodes are members", lambda: asked.status()["members"] >= len(nodes))
+        keep = [f"--keep={node.name}" for node in nodes if surplus]
+        asked.run("chain", "resize", len(nodes), *keep, "--wait", "--timeout", "90s", timeout=100)
+        if cell.configuration.chains:
+            for node in surplus:
+                asked.run("drain", node.name, "--no-wait")
+            asked.run("chain", "wait", "--timeout", "90s", timeout=100)
+        check(cell.runs_on(*nodes), f"the resize to {len(nodes)} has ended too early: {asked.printed('status')}")
+    with cell.load(nodes):
+        kill(*surplus)
+        cell.progresses()
+    check(cell.ledger.failures == failures, f"a call has failed during the resize to {len(nodes)}")
+
+
+def survives_crash_of(cell, *victims):
+    others = [node for node in cell.cluster.running() if node not in victims]
+    with cell.load():
+        kill(*victims)
+        for victim in victims:
+            cell.continues_without(victim, *others)
+        cell.cluster.start(*victims)
+        cell.wait_until("the nodes have rejoined", lambda: cell.runs_on(*others, *victims), 90)
+
+
+@scenario
+def grow_and_shrink(cell):
+    """1, 3, 5, 3 and 1 nodes. Each size tolerates the crashes that it should, and nobody changes a node's settings."""
+    a, b, c, d, e = (cell.add_host() for _ in range(5))
+    a.expect = 1
+    a.start()
+    cell.write_blocks(a, mib=8)
+    resize(cell, a, b, c)
+    survives_crash_of(cell, a)
+    resize(cell, b, a, c, d, e)
+    survives_crash_of(cell, a, b)
+    resize(cell, c, d, e)
+    survives_crash_of(cell, c)
+    resize(cell, e)
+    e.kill()
+    e.start()
+
+
+@scenario
+def all_replaced(cell):
+    """The original nodes are lost one after another. New nodes start, and nobody runs a command."""
+    def replace_soon(node):
+        node.replace_after = 5
+        return node
+
+    originals = cell.start(replace_soon)
+    for lost in originals:
+        with cell.load():
+            cell.progresses()
+            lost.kill()
+            replace_soon(cell.add_host()).start()
+            cell.wait_until(f"{lost.name} is replaced", lambda: cell.runs_on(*cell.cluster.running()), 90)
+            cell.serves()
+    cell.operator.sees_health()
+    with cell.load():
+        cell.cluster.start(*originals[:2])  # a majority of the former voters
+        cell.serves()
+
+
 # ---- disasters ----
 
 def recover_by_advice(cell):
@@ -285,7 +358,7 @@ def backup_online(cell):
     _, asked, _ = cell.start()
     if cell.configuration.chains:
         asked = cell.add_host()
-        asked.options[asked.options.index("--expect") + 1] = 0
+        asked.expect = 0
         asked.start()
     backup = cell.processes.folder / "backup"
     with cell.load():

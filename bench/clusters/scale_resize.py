@@ -1,0 +1,78 @@
+"""How long calls wait while 16 chains grow from one node to twelve, and shrink to three."""
+import argparse
+import itertools
+import sys
+import time
+from collections.abc import Callable, Iterator
+
+from harness import wait_until
+
+from . import batches
+from .batches import Load, Stream
+from .machine_report import Row, row_of
+from .machines import OURS
+from .many_chains import ManyChains
+from .scale_pauses import keep_logs
+from .site import new_site
+
+CHAINS = 16
+WAIT_MS_MAX = 500
+PAUSE_SECONDS = 0.05
+
+
+def send_all(streams: list[Stream]) -> None:
+    with Load(streams) as load:
+        wait_until("all batches are answered", lambda: load.has_answers(batches.BATCHES))
+
+
+def longest_wait_ms(streams: list[Stream], since: float, until: float) -> float:
+    return 1000 * max(later - earlier - each.pause for each in streams
+                      for earlier, later in itertools.pairwise(each.answered) if later > since and earlier < until)
+
+
+def steps_of(cluster: ManyChains) -> dict[str, Callable[[], object]]:
+    def replicate() -> None:
+        cluster.add_nodes(2)
+        cluster.ask("chain", "resize", "3", "--wait", "--timeout", "2m")
+        cluster.await_rest(3)
+
+    def grow() -> None:
+        cluster.add_nodes(9)
+        cluster.await_rest(12)
+
+    def shrink() -> None:
+        cluster.remove_nodes(cluster.names[1:10])  # includes the majority of the root
+        cluster.await_rest(3)
+
+    return {"one node, no change": lambda: time.sleep(2), "1 to 3 nodes and copies": replicate,
+            "3 to 12 nodes": grow, "12 to 3 nodes": shrink}
+
+
+def resize_rows(given: argparse.Namespace) -> Iterator[Row]:
+    """A failed call or a wrong value ends the run with an error."""
+    spans: dict[str, tuple[float, float]] = {}
+    with new_site(given.dir) as site:
+        cluster = ManyChains(site, given.artillery, 1, CHAINS)
+        address, chains = cluster.address(cluster.names[0]), batches.keys_of(CHAINS)
+        send_all([batches.writes(address, keys) for keys in chains])
+        writes = [batches.single_writes(address, keys[0], PAUSE_SECONDS) for keys in chains]
+        reads = [batches.single_reads(address, keys[0], PAUSE_SECONDS) for keys in chains]
+        try:
+            with Load(writes + reads) as load:
+                for case, step in steps_of(cluster).items():
+                    began = time.monotonic()
+                    step()
+                    spans[case] = began, time.monotonic()
+                ended = time.monotonic()
+                wait_until("the last calls are answered", lambda: load.has_answers(1, ended))
+        finally:
+            keep_logs(site, "resize", given)
+        send_all([batches.reads(cluster.address(name), keys) for name in cluster.names for keys in chains])
+    print(f"resize: all {sum(len(each.answered) for each in load.streams)} calls succeeded", file=sys.stderr)
+    for case, span in spans.items():
+        yield row_of("resize: longest wait of a write, ms", case, {OURS: longest_wait_ms(writes, *span)},
+                     most=WAIT_MS_MAX)
+    for case, span in spans.items():
+        yield row_of("resize: longest wait of a read, ms", case, {OURS: longest_wait_ms(reads, *span)})
+    for case, (since, until) in spans.items():
+        yield row_of("resize: duration, s", case, {OURS: until - since})
