@@ -44,16 +44,17 @@ void list_verifier::on_claim(const claim& heard, const claim_sender& sender, boo
   const duration long_time = long_absence(step.settings);
   unlisted_.start(step.now, long_time);
   // The age of `left` counts from the call of `forget`, not from the failure.
-  const std::optional<duration> away = heard.state == member_state::failed ? heard.age : std::nullopt;
-  if ((away && *away < long_time) || mutant(mutation::trusts_old_failure)) return;
+  const bool has_age = heard.state == member_state::failed && heard.age;
+  const duration away = heard.age.value_or(duration::zero());
+  if ((has_age && away < long_time) || mutant(mutation::trusts_old_failure)) return;
   const bool kept_contact = !may_be_cut_off && members.present() > 1;
-  const bool was_sender_away = kept_contact && away && is_mutual_absence(*away, sender, step.settings);
+  const bool was_sender_away = kept_contact && has_age && is_mutual_absence(away, sender, step.settings);
   if (was_sender_away && !mutant(mutation::trusts_isolated_accuser)) return;
   if (sender.absence >= long_time && mutant(mutation::ignores_absent_accusers)) return;
   if (!accused_.try_start(step.now, long_time)) return;
   const duration margin = safe_tombstone_min(step.settings);  // two members do not miss each other at the same time
   const duration measured = sender.absence + (step.now < woke_at_ + margin ? pause_length_ : duration::zero());
-  mark_all(measured > duration::zero() && away && *away <= measured + margin, members, step);
+  mark_all(measured > duration::zero() && has_age && away <= measured + margin, members, step);
 }
 
 void list_verifier::on_summary(const view_summary& m, member_table& members, const step_context& step) {
