@@ -56,7 +56,7 @@ artillery_world(nodes
     nodes/node_checks.cpp nodes/node_cluster.cpp nodes/node_hosts.cpp nodes/node_load.cpp nodes/node_lock_user.cpp
     nodes/changed_settings.cpp nodes/health_checks.cpp
     nodes/node_operator.cpp nodes/node_process.cpp nodes/node_world.cpp nodes/node_year.cpp nodes/quorum_program.cpp
-    nodes/slow_machines.cpp
+    nodes/slow_machines.cpp nodes/cluster_changes.cpp nodes/size_checks.cpp nodes/size_story.cpp nodes/voter_checks.cpp
     nodes/simulated_modules.cpp nodes/machine.cpp nodes/stored_keys.cpp
     log/copy_checks.cpp log/log_operator.cpp
     log/log_checks.cpp log/log_process.cpp log/log_users.cpp log/log_workers.cpp log/log_year.cpp

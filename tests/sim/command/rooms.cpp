@@ -248,7 +248,13 @@ drawn nodes_drawn(std::uint64_t seed, const sim::run_options& options) {
   for (const artillery::node_config& each : swarm.nodes) {
     const char* const objects = each.store_objects ? "with a directory" : "with a directory, objects in memory";
     lines.emplace_back(each.name, "expects " + std::to_string(each.expect) + ", " +
-                                      (each.directory.empty() ? "without a directory" : objects));
+                                      (each.directory.empty() ? "without a directory" : objects) +
+                                      (each.tags.empty() ? "" : ", zone " + each.tags.begin()->second));
+  }
+  if (swarm.sizes) {
+    const artillery::node_config& first = swarm.nodes.front();
+    lines.emplace_back("story", swarm.sizes->loses_originals ? "the original hosts are lost" : "resizes");
+    lines.emplace_back("replace_after", first.replace_voters ? time_text(first.replace_after) : "off");
   }
   if (const std::size_t copies = swarm.nodes.front().replicas_min; copies > 1)
     lines.emplace_back("replicas_min", std::to_string(copies));
@@ -283,6 +289,8 @@ room nodes() {
                      {"forces", 85},
                      {"restores", 30},
                      {"growths", 25},
+                     {"resizes", 100},
+                     {"voters_swapped", 25},
                      {"entries", 45'000},
                      {"barriers", 10'000},
                      {"snapshots_loaded", 350}},

@@ -13,6 +13,11 @@ std::shared_ptr<replica_disk> machine::new_log(chain_choice chain, const replica
   return made;
 }
 
+void machine::slow_down(duration sync, time_point until) {
+  disk = {sync, clock.local(until)};
+  for (replica_disk* each : directory.logs()) each->delay_syncs(sync, disk.until);
+}
+
 void draw_engines(std::vector<machine>& machines, std::uint64_t seed) {
   detail::random random{seed};
   const std::uint64_t kind = random.below(6);

@@ -92,6 +92,8 @@ struct machine {
   slow_disk disk;
   bool has_engine = false;                        ///< for the objects of each replica on disk, except the root's
   std::function<void(chain_choice)> on_deletion;  ///< called after a replica has deleted stored data
+  /// Called when the voter writes its file.
+  std::function<void(const replication::voter_state&)> on_vote;
   log_settings log;
   log_ailments ailments;
   slewed_clock clock;
@@ -103,6 +105,8 @@ struct machine {
   [[nodiscard]] std::shared_ptr<replica_disk> new_log(chain_choice chain, const replica_disk* former,
                                                       std::uint64_t incarnation, std::uint64_t seed,
                                                       duration sync_max) const;
+  /// Lets each sync take this long, until that true time.
+  void slow_down(duration sync, time_point until);
   [[nodiscard]] bool has_directory() const noexcept { return !config.directory.empty(); }
   [[nodiscard]] endpoint at(port which) const noexcept { return at(which, address); }
   [[nodiscard]] endpoint at(port which, std::uint8_t network) const noexcept {

@@ -82,6 +82,7 @@ public:
   [[nodiscard]] replication::view newest_view() const {
     return views_.empty() ? replication::view{} : views_.rbegin()->second;
   }
+  [[nodiscard]] const std::map<std::uint64_t, replication::view>& views() const noexcept { return views_; }
   [[nodiscard]] std::uint64_t first_epoch() const noexcept { return views_.empty() ? 0 : views_.begin()->first; }
   [[nodiscard]] bool is_one_history(std::uint64_t one, std::uint64_t other) const;
   [[nodiscard]] bool is_rolled_back(std::uint64_t epoch) const;

@@ -63,6 +63,11 @@ node_status node_process::status() const {
   return detail::status_of(settings_, core_.report(), modules_.facts());
 }
 
+replication::view node_process::newest_view() const {
+  const detail::node_facts known = modules_.facts();
+  return known.replica.view.epoch >= known.client_view.epoch ? known.replica.view : known.client_view;
+}
+
 health_report node_process::health() const {
   return detail::status_of(settings_, core_.report(), facts_with_health()).health;
 }
@@ -180,6 +185,11 @@ void node_process::force(bool accepts_older_copy, result_handler done) {
 
 void node_process::replace(const node_id& gone, const node_id& by, result_handler done) {
   core_.replace({expect_result(std::move(done)), gone, by, call_options::default_timeout}, modules_.now());
+  update_soon();
+}
+
+void node_process::resize(std::size_t size, const resize_options& how, result_handler done) {
+  core_.resize({expect_result(std::move(done)), size, how});
   update_soon();
 }
 

@@ -35,6 +35,8 @@ public:
   void end(bool loses_power);
   /// Describes only the node's own chain.
   [[nodiscard]] node_status status() const;
+  /// Returns the later one of the views of its replica and its client.
+  [[nodiscard]] replication::view newest_view() const;
   /// Also covers the log and the data chains.
   [[nodiscard]] health_report health() const;
   /// Returns the genesis of the chain that the node's register knows; 0: none.
@@ -56,6 +58,7 @@ public:
   void survey(result_handler done);
   void force(bool accepts_older_copy, result_handler done);
   void replace(const node_id& gone, const node_id& by, result_handler done);
+  void resize(std::size_t size, const resize_options& how, result_handler done);
   void restart_chain(result_handler done);
   void revive_root();
   [[nodiscard]] const detail::root_state& root() const noexcept { return core_.root(); }

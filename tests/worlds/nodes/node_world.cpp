@@ -34,6 +34,11 @@ constexpr std::array counted_steps{"starts",
                                    "directories_put_back",
                                    "restores",
                                    "growths",
+                                   "resizes",
+                                   "resizes_by_restart",
+                                   "spares_switched_off",
+                                   "voters_lost",
+                                   "voters_swapped",
                                    "forces",
                                    "chain_restarts",
                                    "voters_replaced",
@@ -70,10 +75,14 @@ public:
   run_result run() {
     if (swarm_.growth)
       growth_.emplace(world_, cluster_, *swarm_.growth, detail::random{world_.seed_for("growth")}).stage();
-    start_all();
-    log_.begin();
-    world_.run_for(3s);
-    lose_required_copy();
+    if (swarm_.sizes) {
+      story_.emplace(world_, cluster_, load_, options_, *swarm_.sizes).stage([this] { log_.begin(); });
+    } else {
+      start_all();
+      log_.begin();
+      world_.run_for(3s);
+      lose_required_copy();
+    }
     fill_disks();
     const std::uint64_t choices = stage_events();
     for (machine& each : cluster_.machines()) {
@@ -85,7 +94,7 @@ public:
     if (cluster_.checks().violations().empty()) check_service();
     if (cluster_.checks().violations().empty()) log_.settle([this] { check_service(); });
     if (cluster_.checks().violations().empty() && !swarm_.has_damage && swarm_.log.empty()) stage_slowness();
-    if (cluster_.checks().violations().empty() && has_whole_logs()) check_findings_end(world_, cluster_);
+    if (cluster_.checks().violations().empty() && has_whole_logs()) check_end();
     cluster_.checks().finish();
     cluster_.checks_of_log().finish();
     for (machine& each : cluster_.machines()) cluster_.kill(each, false);
@@ -95,6 +104,11 @@ public:
 private:
   void start_all() {
     for (machine& each : cluster_.machines()) cluster_.start(each);
+  }
+
+  void check_end() {
+    check_findings_end(world_, cluster_, [this](const finding& what) { return story_ && story_->is_true(what); });
+    if (story_ && cluster_.checks().violations().empty()) story_->check_rest();
   }
 
   /// Some runs end with a log that is lost or damaged on purpose.
@@ -138,14 +152,16 @@ private:
     const auto events = static_cast<std::uint64_t>(swarm_.time / event_takes);
     node_year year{world_, cluster_, options_, swarm_.has_damage};
     for (std::uint64_t i = 0; i < events && cluster_.checks().violations().empty(); ++i) {
-      if (!std::ranges::binary_search(options_.without, i))
-        year.next_event(detail::random{world_.seed_for("event " + std::to_string(i))});
+      if (std::ranges::binary_search(options_.without, i)) continue;
+      if (story_) story_->before_event(swarm_.has_damage);
+      year.next_event(detail::random{world_.seed_for("event " + std::to_string(i))});
     }
     return events;
   }
 
   /// Comes last, since its checks need a chain that serves.
   void stage_slowness() {
+    if (story_) return;                                 // it has its own
     if (swarm_.nodes.front().replicas_min > 1) return;  // such a chain may have to wait for a slow replica
     slow_machines faults{world_, cluster_, load_, detail::random{world_.seed_for("slowness")}};
     faults.stage(options_, swarm_.links.loss != 0);
@@ -214,12 +230,11 @@ private:
   node_load load_;
   log_year log_;
   std::optional<changed_settings> growth_;
+  std::optional<size_story> story_;
   std::deque<node_lock_user> lock_users_;
 };
 
-/// Three seeds of twenty run a log.
 std::vector<log_settings> draw_logs(std::uint64_t seed, const std::vector<node_config>& nodes) {
-  if (seed % 20 < 13 || seed % 20 > 15) return {};
   detail::random random = detail::random{seed}.fork("logs");
   const bool has_machines = random.chance(4, 5);
   const std::size_t memory_bytes = random.chance(2, 3) ? 1024 : 4096;
@@ -270,9 +285,18 @@ nodes_swarm nodes_swarm_of(std::uint64_t seed, const run_options& options) {
     node.store_objects = !is_mixed || !random.chance(1, 3);
   }
   draw_replicas_min(seed, swarm.nodes);
+  if (!options.nodes) swarm.sizes = size_plan::of_seed(seed);
+  if (swarm.sizes) {
+    swarm.nodes = swarm.sizes->nodes;
+    // The faults of a log begin with the story, which allows no damage.
+    swarm.has_damage = swarm.has_damage && !swarm.sizes->has_log;
+    swarm.time = options.time.value_or(swarm.has_damage ? 20s : 10s);
+    if (swarm.sizes->has_log) swarm.log = draw_logs(seed, swarm.nodes);
+    return swarm;
+  }
   if (!options.nodes && options.has(fault_family::restart)) swarm.growth = growth_plan::of_seed(seed);
   if (swarm.growth) swarm.nodes = swarm.growth->nodes();
-  swarm.log = draw_logs(seed, swarm.nodes);
+  if (seed % 20 >= 13 && seed % 20 <= 15) swarm.log = draw_logs(seed, swarm.nodes);
   return swarm;
 }
 

@@ -10,6 +10,7 @@
 #include "sim/run_result.hpp"
 #include "worlds/log/log_site.hpp"
 #include "worlds/nodes/changed_settings.hpp"
+#include "worlds/nodes/size_story.hpp"
 
 namespace artillery::sim {
 
@@ -21,6 +22,7 @@ struct nodes_swarm {
   bool has_damage = false;            ///< directories are damaged, and the operator makes mistakes
   duration time{};                    ///< in which events begin
   std::optional<growth_plan> growth;  ///< comes before the events
+  std::optional<size_plan> sizes;     ///< likewise
 };
 
 [[nodiscard]] nodes_swarm nodes_swarm_of(std::uint64_t seed, const run_options& options);

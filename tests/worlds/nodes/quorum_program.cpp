@@ -29,6 +29,7 @@ public:
 
 private:
   void begin_write(std::optional<operation> op, replication::voter_state vote) {
+    if (owner_.machine_.on_vote) owner_.machine_.on_vote(vote);
     constexpr std::uint64_t microseconds_max = 3000;
     const duration takes = std::chrono::microseconds{1 + owner_.random_.below(microseconds_max)};
     // As in `voter_writer`, the states that wait share one write, which syncs the file and its directory.

@@ -98,8 +98,7 @@ void slow_machines::slow_process(machine& at) {
 }
 
 void slow_machines::slow_down(machine& at, duration sync, duration length) {
-  at.disk = {sync, at.clock.local(world_.now() + length)};
-  for (replica_disk* each : at.directory.logs()) each->delay_syncs(sync, at.disk.until);
+  at.slow_down(sync, world_.now() + length);
 }
 
 std::vector<machine*> slow_machines::replicas() {
