@@ -66,7 +66,7 @@ artillery_world(chains
   SOURCES
     chains/chain_modules.cpp chains/chains_operator.cpp chains/chains_process.cpp chains/chains_world.cpp
     chains/chains_year.cpp chains/placement_rules.cpp chains/routed_users.cpp chains/simulated_table.cpp
-    chains/table_checks.cpp chains/table_loss.cpp chains/chain_loss.cpp chains/table_rebuild.cpp
+    chains/table_checks.cpp chains/table_loss.cpp chains/chain_loss.cpp chains/table_rebuild.cpp chains/cluster_growth.cpp
   LINKS artillery_chains artillery_sim_nodes)
 
 artillery_world(explore

@@ -123,16 +123,21 @@ void chain_modules::answer(const replication::authority_answer& what) {
 // --- the client ---
 
 /// The detours also lead from the port that all chains share to the port of this one.
-void chain_modules::set_route(const chains::action::set_route& next) {
+void chain_modules::update_detours() {
   const std::uint16_t port = at(machine::port::chains).port();
   detours_->clear();
-  for (const auto& [from, to] : next.detours) detours_->emplace_back(from, to.with_port(port));
+  for (const auto& [from, to] : routed_) detours_->emplace_back(from, to.with_port(port));
   for (const machine& each : cluster_.machines()) {
     for (std::uint8_t network = 0; network < machine::addresses; ++network) {
       const endpoint shared = each.at(machine::port::chains, network);
-      detours_->emplace_back(shared, shared.with_port(port));
+      if (!each.has_closed_port) detours_->emplace_back(shared, shared.with_port(port));
     }
   }
+}
+
+void chain_modules::set_route(const chains::action::set_route& next) {
+  routed_ = next.detours;
+  update_detours();
   if (client_ == nullptr) return start_client(next.contacts);
   cluster_.hosts().call(at(machine::port::chain_clients), [&](time_point now, network_effects& out) {
     client_->change_contacts(next.contacts, now, out);

@@ -30,6 +30,7 @@ public:
   void start_replica(const chains::action::start_replica& what);
   void erase_replica();
   void set_route(const chains::action::set_route& next);
+  void update_detours();
   /// Ends the replica, and keeps its folder.
   void close_replica();
   /// Ends the client.
@@ -69,6 +70,7 @@ private:
   detail::random random_;
   handlers notify_;
   std::shared_ptr<node_hosts::detours> detours_ = std::make_shared<node_hosts::detours>();
+  chains::detour_list routed_;  ///< of the last route
   std::shared_ptr<replica_program> replica_;
   std::uint64_t replicas_started_ = 0;
   time_point started_at_{};

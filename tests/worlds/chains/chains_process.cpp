@@ -16,6 +16,7 @@ chains::core core_of(const chains::config& all, const machine& on, detail::rando
   own.id = on.directory.id;
   own.has_root = on.config.chains.has_root;
   own.begins_alone = own.begins_alone && own.has_root;
+  if (on.config.expect == 1) own.copies = 1;
   chains::stored_layout stored{on.directory.cluster};
   stored.size = {on.directory.copies.first, on.directory.copies.second};
   for (const auto& each : on.directory.chains) stored.chains.insert(each.first);

@@ -46,6 +46,10 @@ public:
 
   void begin(const chains::operator_calls::request& asked, result_handler done);
   void rebuild(const chains::rebuild_options& how, result_handler done);
+  /// Call it after a change of `machine::has_closed_port`.
+  void update_detours() {
+    for (chain_modules& each : chains_) each.update_detours();
+  }
   void restart_chain(std::size_t chain, duration timeout);
   [[nodiscard]] const chains::core& core() const noexcept { return core_; }
   [[nodiscard]] bool has_halted() const noexcept { return has_halted_; }

@@ -10,6 +10,7 @@
 #include "worlds/chains/chain_loss.hpp"
 #include "worlds/chains/chains_operator.hpp"
 #include "worlds/chains/chains_year.hpp"
+#include "worlds/chains/cluster_growth.hpp"
 #include "worlds/chains/placement_rules.hpp"
 #include "worlds/chains/routed_users.hpp"
 #include "worlds/chains/table_loss.hpp"
@@ -46,6 +47,10 @@ constexpr std::array chains_steps{"starts",
                                   "last_copies_returned",
                                   "nodes_added",
                                   "nodes_lost",
+                                  "resizes",
+                                  "unusable_nodes",
+                                  "planners_cut_off",
+                                  "founders_lost",
                                   "drains",
                                   "drains_undone",
                                   "withdrawals",
@@ -96,7 +101,7 @@ public:
     // Some events meet the founding.
     world_.run_for(random.chance(1, 4) ? duration{std::chrono::milliseconds{random.below(3000)}} : duration{4s});
     const std::uint64_t choices = stage_events(random.next());
-    if (goes_on() && random.chance(1, 5))
+    if (goes_on() && swarm_.scenario == chains_scenario::year && random.chance(1, 5))
       slow_machines{world_, cluster_, loads_.front(), random_for("slowness")}.stage(options_, true);
     if (goes_on() && swarm_.loses_chain) chain_loss{site_, random_for("chain loss")}.stage(loads_);
     cluster_.heal();
@@ -133,6 +138,13 @@ private:
 
   /// Returns how many events there were to choose from.
   std::uint64_t stage_events(std::uint64_t drawn) {
+    cluster_growth growth{site_, options_, random_for("growth")};
+    switch (swarm_.scenario) {
+      case chains_scenario::resizes: growth.resize_from_one(); return 0;
+      case chains_scenario::obstacle: growth.repair_past_obstacle(); return 0;
+      case chains_scenario::succession: growth.lose_founders(); return 0;
+      case chains_scenario::year: break;
+    }
     constexpr duration event_takes = 6s;
     const auto events = static_cast<std::uint64_t>(swarm_.time / event_takes);
     chains_year year{site_, options_, swarm_.has_damage};
@@ -160,10 +172,11 @@ private:
       ++usable;
       zones.insert(at.config.tags);
     }
+    if (one.code == finding_code::zone_holds_majority) return zones.size() < 3;
     const bool lacks_copies = one.code == finding_code::copies_missing || one.code == finding_code::single_copy;
     if (lacks_copies && !one.chain) return hosts < swarm_.nodes.front().expect;
-    if (lacks_copies || one.code == finding_code::too_few_nodes) return usable < swarm_.chains.copies;
-    return one.code == finding_code::zones_insufficient && zones.size() < swarm_.chains.copies;
+    if (lacks_copies || one.code == finding_code::too_few_nodes) return usable < checks_.copies();
+    return one.code == finding_code::zones_insufficient && zones.size() < checks_.copies();
   }
 
   /// M7. Some runs with an intact table lose the voters of their root first.
@@ -291,6 +304,34 @@ private:
   std::deque<node_lock_user> lock_users_;
 };
 
+/// These scenarios take the place of other seeds, and have few chains. So they add no CPU time.
+void choose_scenario(std::uint64_t seed, const run_options& options, chains_swarm& swarm) {
+  const bool has_losses = options.has(fault_family::disk) && options.has(fault_family::partition);
+  if (options.nodes || options.time) return;
+  if (seed % 16 == 11) swarm.scenario = chains_scenario::resizes;
+  if (seed % 16 == 13 && has_losses) swarm.scenario = chains_scenario::obstacle;
+  if (seed % 16 == 15 && has_losses) swarm.scenario = chains_scenario::succession;
+  if (swarm.scenario == chains_scenario::year) return;
+  const bool resizes = swarm.scenario == chains_scenario::resizes;
+  swarm.founders = resizes ? 1 : 3;
+  swarm.chains.count = std::min<std::size_t>(swarm.chains.count, 3);
+  swarm.chains.copies = 3;
+  swarm.chains.replace_after = std::min<duration>(swarm.chains.replace_after, 5s);
+  swarm.loses_chain = false;
+  swarm.loses_table = swarm.loses_table && resizes;
+  swarm.nodes.resize(swarm.scenario == chains_scenario::succession ? 6 : 5, node_config{swarm.nodes.front()});
+  for (std::size_t i = 0; i < swarm.nodes.size(); ++i) {
+    node_config& node = swarm.nodes[i];
+    node.directory = node.name = "n" + std::to_string(i);
+    node.expect = resizes && i == 0 ? 1 : 3;
+    node.chains.count = swarm.chains.count;
+    node.replicas_min = 1;
+    node.replace_after = swarm.chains.replace_after;
+    node.store_objects = node.store_objects || resizes;
+    if (!node.tags.empty()) node.tags[std::string{chains::zone_tag}] = "z" + std::to_string(i / 2);
+  }
+}
+
 }  // namespace
 
 chains_swarm chains_swarm_of(std::uint64_t seed, const run_options& options) {
@@ -321,10 +362,12 @@ chains_swarm chains_swarm_of(std::uint64_t seed, const run_options& options) {
     node.directory = node.name;
     node.expect = has_client && i == 3 ? 0 : has_root ? 3 : swarm.chains.copies;
     node.store_objects = stores_objects;
+    node.replace_after = swarm.chains.replace_after;
     node.chains = {swarm.chains.count, has_root, nullptr};
     if (seed % 10 == 7) node.replicas_min = std::min<std::size_t>(2, swarm.chains.copies);
     if (zones != 0) node.tags[std::string{chains::zone_tag}] = "z" + std::to_string(i % zones);
   }
+  choose_scenario(seed, options, swarm);
   return swarm;
 }
 

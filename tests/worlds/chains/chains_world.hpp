@@ -12,6 +12,9 @@
 
 namespace artillery::sim {
 
+/// The events of a year, or a scenario of `cluster_growth`.
+enum class chains_scenario : std::uint8_t { year, resizes, obstacle, succession };
+
 /// What a seed draws for a simulation of many chains.
 struct chains_swarm {
   std::vector<node_config> nodes;
@@ -22,6 +25,7 @@ struct chains_swarm {
   bool loses_table = false;  ///< at the end
   bool loses_chain = false;  ///< see `chain_loss`
   duration time{};           ///< in which events begin
+  chains_scenario scenario = chains_scenario::year;
 };
 
 [[nodiscard]] chains_swarm chains_swarm_of(std::uint64_t seed, const run_options& options);

@@ -12,6 +12,8 @@ namespace artillery::sim {
 using chains::table_reply;
 
 void simulated_table::read(machine& from, const std::vector<std::string>& keys, duration timeout, handler done) {
+  if (refused_ == from.index)
+    return from.process->modules().schedule(world_.now() + timeout, [done] { done({errc::timed_out}); });
   const auto checked = [this, before = checks_.before_read(keys), done = std::move(done)](table_reply reply) {
     if (!reply.error) checks_.on_read(before, reply.rows);
     done(std::move(reply));
@@ -34,6 +36,8 @@ void simulated_table::read(machine& from, const std::vector<std::string>& keys, 
 }
 
 void simulated_table::write(machine& from, chains::table_write what, duration timeout, handler done) {
+  if (refused_ == from.index)
+    return from.process->modules().schedule(world_.now() + timeout, [done] { done({errc::timed_out}); });
   checks_.before_write(what);
   const chains::table_write stamps = split_off_stamps(what);
   send_write(from, what, timeout, [this, &from, stamps, timeout, done = std::move(done)](const table_reply& reply) {

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -23,6 +24,8 @@ public:
 
   void read(machine& from, const std::vector<std::string>& keys, duration timeout, handler done);
   void write(machine& from, chains::table_write what, duration timeout, handler done);
+  /// All requests of this machine time out, until the next call.
+  void refuse(std::optional<std::size_t> machine) noexcept { refused_ = machine; }
 
   // --- the table outside ---
   [[nodiscard]] ideal_table& outside() noexcept { return outside_; }
@@ -42,6 +45,7 @@ private:
   detail::random random_;
   ideal_table outside_;
   std::set<std::size_t> cut_off_;
+  std::optional<std::size_t> refused_;
   time_point cut_until_{};
 };
 

@@ -49,6 +49,8 @@ void table_checks::before_write(const chains::table_write& what) {
 void table_checks::check_rebuild(const chains::table_rows& next) {
   constexpr duration known_after = std::chrono::seconds{8};
   if (!has_consent_) cluster_.checks().fail("M7: the table is rebuilt without consent");
+  if (size_.resized_at != 0 && next.cluster.copies != size_.copies)
+    cluster_.checks().fail("M8: a rebuild undoes a resize");
   for (std::size_t chain = 0; chain < views_.size(); ++chain) {
     const replication::version& chosen_last = next.sources.at(chain).last;
     for (const machine& each : cluster_.machines()) {
@@ -92,6 +94,7 @@ void table_checks::on_applied(const chains::table_write& what, const replication
 
 void table_checks::learn(const std::vector<chains::table_row>& rows, const chains::table_rows& decoded) {
   if (founded_.id == 0) founded_ = decoded.cluster;
+  size_ = std::max(size_, decoded.cluster.size());
   if (decoded.cluster.id != 0 && decoded.cluster.id != founded_.id && !note_loss())
     cluster_.checks().fail("the cluster is founded twice");
   for (const chains::table_row& each : rows) versions_[each.key] = std::max(versions_[each.key], each.version);
@@ -116,6 +119,11 @@ bool table_checks::note_loss() {
 
 // --- the nodes ---
 
+/// A node may act before it has read of a resize.
+std::size_t table_checks::copies_known_to(const machine& at) {
+  return chains_process::of(at).core().table().cluster.copies;
+}
+
 void table_checks::on_lease(std::size_t chain, const replication::replica_id& who, std::uint64_t epoch,
                             time_point asked_at) {
   if (is_lost_) return;
@@ -132,7 +140,7 @@ void table_checks::on_lease(std::size_t chain, const replication::replica_id& wh
 void table_checks::on_withdrawal(const machine& at, const replication::view& from, const chains::wanted_row& wanted) {
   const bool hands_over = from.replicas.front().id.node == at.directory.id && wanted.has(at.directory.id);
   cluster_.note(hands_over ? "heads_moved" : "withdrawals", at);
-  if (!is_lost_ && from.replicas.size() < founded_.copies + (hands_over ? 0 : 1)) {
+  if (!is_lost_ && from.replicas.size() < copies_known_to(at) + (hands_over ? 0 : 1)) {
     fail(replication::chain_share::of_number(from.chain)->index,
          "M3: the move from " + at.config.name + " lowers the number of copies");
   }
@@ -147,7 +155,7 @@ void table_checks::on_erasure(const machine& at, std::size_t chain) {
   for (auto each = all.rbegin(); each != all.rend(); ++each) {
     const replication::view& view = each->second.view;
     if (chains::has_replica_at(view, at.directory.id)) break;
-    if (view.replicas.size() >= founded_.copies) return;
+    if (view.replicas.size() >= copies_known_to(at)) return;
     if (each->second.known_at + read_takes_max < world_.now()) break;
   }
   fail(chain, "M3: " + at.config.name + " deletes its replica, though the chain lists it or lacks copies");

@@ -47,6 +47,8 @@ public:
   void on_halt(const machine& at);
 
   [[nodiscard]] bool is_table_lost() const noexcept { return is_lost_; }
+  /// Of the newest row `cluster`.
+  [[nodiscard]] std::size_t copies() const noexcept { return size_.copies; }
   /// 0 if the chain is not founded.
   [[nodiscard]] std::uint64_t newest_epoch(std::size_t chain) const noexcept {
     return views_[chain].empty() ? 0 : views_[chain].rbegin()->first;
@@ -61,6 +63,7 @@ private:
   };
 
   void learn(const std::vector<chains::table_row>& rows, const chains::table_rows& decoded);
+  [[nodiscard]] static std::size_t copies_known_to(const machine& at);
   void check_rebuild(const chains::table_rows& next);
   /// Returns false if nothing explains that.
   bool note_loss();
@@ -72,6 +75,7 @@ private:
   std::map<std::string, replication::version> versions_;
   std::set<std::string> erased_;  ///< keys that may be absent again
   chains::cluster_row founded_;
+  chains::copy_count size_;
   bool expects_loss_ = false;
   bool is_lost_ = false;
   bool has_consent_ = false;
