@@ -15,7 +15,7 @@ namespace {
 constexpr duration size_census_interval = std::chrono::milliseconds{200};
 constexpr duration size_census_timeout = std::chrono::seconds{1};
 /// A query names at most this many members, since it must fit into a datagram. Otherwise it asks all.
-constexpr std::size_t named_members_max = 24;
+constexpr std::size_t census_members_max = 24;
 constexpr std::size_t pending_size_max = 600;
 
 }  // namespace
@@ -63,7 +63,7 @@ std::optional<size_answers> size_census::poll(std::vector<node_id> nodes, ticket
     step.wake_at(asked_at_ + size_census_interval);
     std::erase_if(nodes, [&](const node_id& who) { return step.lives.is_own(who) || !step.lives.is_present(who); });
     is_asking_ = !nodes.empty();
-    if (nodes.size() > named_members_max) nodes.clear();
+    if (nodes.size() > census_members_max) nodes.clear();
     if (is_asking_) {
       step.act(action::ask_members{reply, std::string{node_config::ping_topic}, bytes{std::string{question}},
                                    std::move(nodes), size_census_timeout});
