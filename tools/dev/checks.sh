@@ -74,7 +74,9 @@ check_kubernetes() {
   need_storage_peers
   conda_install "$root/build/kubernetes" kubernetes-helm kubernetes-server kubernetes-client
   ./dev build release artillery
-  tests/system/kubernetes/run.py --artillery build/release/tools/artillery/artillery --logs "$logs/kubernetes"
+  tests/system/released/build-agent.sh 0a508c66 build/released/0a508c66
+  tests/system/kubernetes/run.py --artillery build/release/tools/artillery/artillery \
+    --released build/released/0a508c66/artillery --logs "$logs/kubernetes"
 }
 
 check_lint() {

@@ -20,12 +20,15 @@ sys.path.append(str(ROOT / "tests/system/kubernetes"))
 import pods  # noqa: E402
 
 
-class ScaleRoute(http.server.BaseHTTPRequestHandler):
+class StatefulSetRoute(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         stateful_set = self.server.objects["StatefulSet"]
-        if self.path != f"/apis/apps/v1/namespaces/default/statefulsets/{stateful_set['metadata']['name']}/scale":
+        metadata = stateful_set["metadata"]
+        if self.path != f"/apis/apps/v1/namespaces/default/statefulsets/{metadata['name']}?pretty=false":
             return self.send_error(404)
-        body = json.dumps({"spec": {"replicas": stateful_set["spec"]["replicas"]}}).encode()
+        running = sum(not pod.has_ended for pod in list(self.server.pods.values()))
+        body = json.dumps({"metadata": metadata, "spec": {"replicas": stateful_set["spec"]["replicas"]},
+                           "status": {"replicas": running}}, separators=(",", ":")).encode()
         self.send_response(200)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
@@ -42,8 +45,9 @@ class Kubernetes:
         self.name, self.values = None, []
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         tls.load_cert_chain(self.site.certificate, self.site.private_key)
-        api = http.server.ThreadingHTTPServer((pods.HOST, pods.API_PORT), ScaleRoute)
+        api = http.server.ThreadingHTTPServer((pods.HOST, pods.API_PORT), StatefulSetRoute)
         api.socket, api.objects = tls.wrap_socket(api.socket, server_side=True), self.objects
+        api.pods = self.pods
         threading.Thread(target=api.serve_forever, daemon=True).start()
 
     def run(self, machine, words):
@@ -71,8 +75,6 @@ class Kubernetes:
                     self.pods[pod].stop()
                     self.wait_until_ended(self.pods[pod])
                     self.wait_until_ready(self.start(pod))
-            case ["kubectl", "wait", "--for=delete", name, "--timeout=1h"] if name.removeprefix("pod/") in self.pods:
-                self.wait_until_ended(self.pods.pop(name.removeprefix("pod/")))
             case ["kubectl", "exec", pod, "--", *command] if pod in self.pods:
                 with machine.terminal.open("a") as terminal:
                     terminal.write(self.pods[pod].execute(*command))
@@ -83,7 +85,8 @@ class Kubernetes:
         self.values.append(f"--set={values}")
         text = pods.output_of(pods.find_program("helm"), "template", self.name, ROOT / chart, "--namespace=default",
                               *self.values)
-        self.objects.update({each["kind"]: each for each in yaml.safe_load_all(text)})
+        self.objects.update({each["kind"]: each for each in yaml.safe_load_all(text)
+                             if each["metadata"]["name"] == self.name})
         spec = self.objects["StatefulSet"]["spec"]
         pods.require(spec["podManagementPolicy"] == "Parallel", "the first pod would wait for the others for ever")
         wanted = [f"{self.name}-{ordinal}" for ordinal in range(spec["replicas"])]

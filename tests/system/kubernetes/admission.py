@@ -8,6 +8,7 @@ from control_plane import ETCD
 from pods import CHART, Failure, require, wait_until
 
 VARIANTS = {
+    "one": "pods=1,chains=16,restore=true",
     "three": "pods=3",
     "spares": "pods=100,copies=5,voters=5,onePodPerNode=false",
     "root": "pods=100,chains=100,voters=5,zones=podLabel,engine=rocksdb",

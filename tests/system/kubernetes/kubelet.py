@@ -25,6 +25,12 @@ class Kubelet:
         require(not self.problem, self.problem)
         return {pod.name: pod for pod in list(self.pods.values())}
 
+    def update_config_maps(self):
+        for pod in self.running().values():
+            for volume in pod.spec["volumes"]:
+                if "configMap" in volume:
+                    pod.update_files(volume["name"], self._content(volume, pod.manifest))
+
     def _run(self):
         try:
             while not self.closed.wait(0.4):
@@ -37,7 +43,8 @@ class Kubelet:
         name, uid = manifest["metadata"]["name"], manifest["metadata"]["uid"]
         is_deleted = "deletionTimestamp" in manifest["metadata"]
         if uid not in self.pods and "nodeName" in manifest["spec"] and not is_deleted:
-            service = self.namespace.ask("GET", f"services/{manifest['spec']['subdomain']}")
+            subdomain = manifest["spec"].get("subdomain")
+            service = subdomain and self.namespace.ask("GET", f"services/{subdomain}")
             contents = {each["name"]: self._content(each, manifest) for each in manifest["spec"]["volumes"]}
             self.pods[uid] = Pod(self.site, manifest, service, contents)
         pod = self.pods.get(uid)
@@ -58,12 +65,14 @@ class Kubelet:
         match volume:
             case {"persistentVolumeClaim": {"claimName": name}}:
                 return self.site.claim(ask("GET", f"persistentvolumeclaims/{name}")["metadata"]["uid"])
-            case {"secret": {"secretName": name}}:
+            case {"secret": {"secretName": name} | {"name": name}}:
                 return {file: base64.b64decode(data) for file, data in ask("GET", f"secrets/{name}")["data"].items()}
             case {"configMap": {"name": name}}:
                 return {file: data.encode() for file, data in ask("GET", f"configmaps/{name}")["data"].items()}
-            case {"projected": _}:
+            case {"projected": {"sources": [{"serviceAccountToken": _}, *_]}}:
                 token = ask("POST", f"serviceaccounts/{manifest['spec']['serviceAccountName']}/token", {"spec": {}})
                 return {"token": token["status"]["token"].encode(), "ca.crt": self.site.certificate.read_bytes()}
+            case {"projected": {"sources": sources}}:
+                return {file: data for each in sources for file, data in self._content(each, manifest).items()}
         require("emptyDir" in volume, f"the stand-in does not know the volume {volume}")
         return {}

@@ -65,6 +65,7 @@ class Site:
         self.addresses = itertools.cycle(f"10.1.0.{number}" for number in range(10, 21))
         self.lock = threading.Lock()
         self.serials = itertools.count()
+        self.images = {}  # folders by name; any other image has the command under test
         (folder / "image").mkdir(parents=True)
         shutil.copy(artillery, folder / "image/artillery")
         self.hosts.touch()
@@ -76,6 +77,11 @@ class Site:
             ["dnsmasq", "--keep-in-foreground", "--user=root", "--pid-file=", "--conf-file=/dev/null", "--no-resolv",
              "--no-hosts", "--local=/#/", "--local-ttl=5", f"--addn-hosts={self.hosts}"])
         wait_until("the name server listens", lambda: ":0035 " in pathlib.Path("/proc/net/udp").read_text())
+
+    def add_image(self, name, artillery):
+        self.images[name] = self.folder / f"image-{name}"
+        self.images[name].mkdir()
+        shutil.copy(artillery, self.images[name] / "artillery")
 
     def take_address(self, names):
         with self.lock:
@@ -103,6 +109,8 @@ class Site:
 
 def names_of(pod, service):
     """Returns the names that a service gives a pod which is not ready."""
+    if not service:
+        return []
     metadata, spec = pod["metadata"], service["spec"]
     is_listed = (spec.get("clusterIP") == "None" and spec.get("publishNotReadyAddresses")
                  and spec["selector"].items() <= metadata["labels"].items()
@@ -128,6 +136,8 @@ class Pod:
         self.problem = ""
         self.stopping, self.killed = threading.Event(), threading.Event()
         self.process = None
+        self.may_fail = False  # whether a test expects a failed hook or probe
+        self.events = []
         self.volumes = {each["name"]: self._make_volume(each, contents.get(each["name"], {}))
                         for each in self.spec["volumes"]}
         self.address = site.take_address(names_of(manifest, service))
@@ -145,15 +155,30 @@ class Pod:
     def execute(self, *command):
         return output_of(*command, within=self._entering())
 
+    def hang(self):
+        os.kill(first_child(first_child(self.process.pid)), signal.SIGSTOP)
+
+    def update_files(self, volume, content):
+        """Kubernetes updates the files of a ConfigMap in running pods."""
+        folder = self.volumes[volume]
+        for name, data in content.items():
+            (folder / "..new").write_bytes(data)
+            (folder / "..new").replace(folder / name)
+
+    def _report(self, event):
+        require(self.may_fail or self.killed.is_set(), event)
+        self.events.append(event)
+
     def _make_volume(self, volume, content):
         folder = content
         group = self.spec["securityContext"]["fsGroup"]
         if isinstance(content, dict):
             folder = self.folder / "volumes" / volume["name"]
             (folder / "..data").mkdir(parents=True)
+            mode = (volume.get("secret") or volume.get("projected", {})).get("defaultMode", 0o644)
             for name, data in content.items():
                 (folder / "..data" / name).write_bytes(data)
-                (folder / "..data" / name).chmod(volume.get("secret", {}).get("defaultMode", 0o644))
+                (folder / "..data" / name).chmod(mode)
                 (folder / name).symlink_to(f"..data/{name}")
             folder.chmod(0o1777)
         # Kubernetes does this only to a new volume, unless fsGroupChangePolicy is Always.
@@ -198,7 +223,8 @@ class Pod:
         require(container["securityContext"]["readOnlyRootFilesystem"], "the root file system is not read-only")
         root = self.folder / container["name"]
         domains = f"{self.manifest['metadata']['namespace']}.svc.cluster.local svc.cluster.local cluster.local"
-        mounts = [("/usr", "/usr", True), (self.site.folder / "image", "/image", True),
+        image = self.site.images.get(container["image"], self.site.folder / "image")
+        mounts = [("/usr", "/usr", True), (image, "/image", True),
                   *((self.volumes[each["name"]], each["mountPath"], each.get("readOnly"))
                     for each in container["volumeMounts"])]
         script = [f"mkdir -p {root}; cd {root}; mount -t tmpfs -o mode=755 root {root}; cd {root}",
@@ -222,10 +248,10 @@ class Pod:
     def _live(self):
         try:
             with self._connect() as sandbox:
-                if all(self._run_to_end(each, sandbox) for each in self.spec["initContainers"]):
-                    self._start(self.container, sandbox)
-                    self._probe_until_stopped()
-                    self._terminate(self.container)
+                if all(self._run_to_end(each, sandbox) for each in self.spec.get("initContainers", [])):
+                    while not self.stopping.is_set():
+                        self._start(self.container, sandbox)
+                        self._terminate(self._probe_until_stopped())
                 shell(f"ip link del pod{self.serial}")
         except Exception as error:  # the main thread reports it
             self.problem = f"{self.name}: {error}"
@@ -244,16 +270,18 @@ class Pod:
 
     def _passes(self, probe):
         request = probe["httpGet"]
-        ports = {each["name"]: each["containerPort"] for each in self.container["ports"]}
-        link = http.client.HTTPConnection(self.address, ports[request["port"]], timeout=probe["timeoutSeconds"])
+        ports = {each["name"]: each["containerPort"] for each in self.container.get("ports", [])}
+        port = ports.get(request["port"], request["port"])
+        link = http.client.HTTPConnection(self.address, port, timeout=probe["timeoutSeconds"])
         with contextlib.closing(link), contextlib.suppress(OSError, http.client.HTTPException):
             link.request("GET", request["path"])
             return link.getresponse().status == 200
 
     def _probe_until_stopped(self):
-        """It notices readiness sooner than Kubernetes. So a rollout gives the agents less time."""
+        """Returns the grace period. It notices readiness sooner than Kubernetes, so a rollout is faster."""
         readiness, liveness = self.container["readinessProbe"], self.container["livenessProbe"]
         ready_at = alive_at = time.monotonic()
+        period = liveness.get("periodSeconds", 10)
         while not self.stopping.wait(1 if self.is_ready else 0.2):
             require(self.process.poll() is None or self.killed.is_set(), f"ended with {self.process.returncode}")
             now = time.monotonic()
@@ -261,16 +289,28 @@ class Pod:
                 self.is_ready, ready_at = True, now
             elif now - ready_at >= readiness["periodSeconds"] * readiness["failureThreshold"]:
                 self.is_ready = False
-            if now - alive_at >= 10 and self._passes(liveness):
+            if now - alive_at >= period and self._passes(liveness):
                 alive_at = now
-            require(now - alive_at < 10 * (liveness["failureThreshold"] + 1), "the liveness probe fails")
+            elif time.monotonic() - alive_at >= period * liveness["failureThreshold"] + liveness["timeoutSeconds"]:
+                self._report("the liveness probe fails")
+                return {**self.spec, **liveness}["terminationGracePeriodSeconds"]
+        return self.spec["terminationGracePeriodSeconds"]
 
-    def _terminate(self, container):
-        if not self.killed.is_set():
-            self.execute(*container["lifecycle"]["preStop"]["exec"]["command"])
+    def _terminate(self, grace_seconds):
+        """The grace period includes the hook. A kubelet adds up to two seconds."""
+        killer = threading.Timer(grace_seconds + 2, self._signal, [signal.SIGKILL])
+        killer.daemon = True
+        killer.start()
+        if not self.killed.is_set() and "lifecycle" in self.container:
+            try:
+                self.execute(*self.container["lifecycle"]["preStop"]["exec"]["command"])
+            except Failure as failure:
+                self._report(f"FailedPreStopHook: {failure}")
         self._signal(signal.SIGKILL if self.killed.is_set() else signal.SIGTERM)
-        code = self.process.wait(self.spec["terminationGracePeriodSeconds"])
-        require(code == 0 or self.killed.is_set(), f"ended with {code} after SIGTERM")
+        code = self.process.wait()
+        killer.cancel()
+        if code != 0:
+            self._report(f"ended with {code} after SIGTERM")
 
 
 def show_logs(site, lines=25):

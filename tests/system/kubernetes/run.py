@@ -13,12 +13,13 @@ import tempfile
 sys.dont_write_bytecode = True
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / "tools"))
 import control_plane  # noqa: E402
-import life_cycle  # noqa: E402
 import pods  # noqa: E402
 from harness import Processes  # noqa: E402
+from release import VARIANTS  # noqa: E402
 
 NAMESPACES = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
-PLAYS = ["admission", *life_cycle.VARIANTS]
+PLAYS = ["admission", "zones", "hangs", "upgrade",
+         *(f"{kind}-{variant}" for kind in ("scaling", "restore", "life") for variant in VARIANTS)]
 
 
 def skip(reason):
@@ -38,15 +39,37 @@ def check_machine():
         skip("cannot make namespaces")
 
 
+def play_one(plane, name, arguments):
+    # Some of these need PyYAML, which check_machine looks for first.
+    import admission
+    import hangs
+    import life_cycle
+    import restore
+    import scaling
+    import upgrade
+    import zones
+    match name.split("-"):
+        case ["admission"]:
+            admission.play(plane)
+        case ["zones"]:
+            zones.play(plane)
+        case ["hangs"]:
+            hangs.Hangs(plane, name, "spares").play()
+        case ["upgrade"]:
+            upgrade.Upgrade(plane, name, "root").play(arguments.released or arguments.artillery)
+        case [kind, variant]:
+            kinds = {"scaling": scaling.Scaling, "restore": restore.Restore, "life": life_cycle.LifeCycle}
+            kinds[kind](plane, name, variant).play()
+
+
 def play(arguments):
-    import admission  # only this needs PyYAML
     pods.shell(f"mount -t tmpfs -o mode=755 kubernetes {arguments.scratch}")
     site = pods.Site(arguments.scratch, arguments.artillery)
     plane = control_plane.ControlPlane(site, Processes(site.folder))  # they end with the namespace
     plane.add_nodes(12)
     try:
         for name in arguments.plays or PLAYS:
-            admission.play(plane) if name == "admission" else life_cycle.Release(plane, name).play()
+            play_one(plane, name, arguments)
     except pods.Failure:
         pods.show_logs(site)
         raise
@@ -61,6 +84,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("plays", nargs="*", help=f"some of {', '.join(PLAYS)}; by default all")
     parser.add_argument("--artillery", required=True, help="the command to test")
+    parser.add_argument("--released", help="the command of 0.3, with which the play upgrade begins")
     parser.add_argument("--logs", type=pathlib.Path, help="folder that gets the logs of all pods")
     parser.add_argument("--scratch", type=pathlib.Path, help=argparse.SUPPRESS)
     arguments = parser.parse_args()

@@ -12,7 +12,20 @@ from pods import CHART, ROOT, find_program  # noqa: E402
 HELM = find_program("helm")
 REFUSALS = {
     "image=": "image is not set",
-    "pods=2": "pods",
+    "pods=0": "pods",
+    "pods=2": "or set it to 1",
+    "pods=1,chains=17": "at most 16 replicas",
+    "pods=1,replicasMin=2": "it has one copy",
+    "memoryMax=2G": "exceed the pod's limit of 2Gi by 128 MiB",
+    "memoryMax=256M,chains=8": "by 128 MiB",
+    "memoryMax=256M,chains=8,pods=1": "by 128 MiB",
+    "memoryMax=1500M,resources.limits.memory=1.5Gi": "by 92 MiB",
+    "memoryMax=1900M,resources.limits.memory=2G": "exceed the pod's limit",
+    "memoryMax=1900M,resources.limits.memory=2e9": "exceed the pod's limit",
+    "memoryMax=1900M,resources.limits.memory=2000000000": "exceed the pod's limit",
+    "engine=rocksdb,chains=4,extraArgs={--engine-cache,512M}": "by 128 MiB",
+    "extraArgs={--history-bytes-max=1G,--state-memory-max=1G}": "by 128 MiB",
+    "resources.limits.memory=2GB": "invalid amount of memory",
     "pod=5": "pod",
     "engine=lmdb": "rocksdb",
     "chains=17": "17 chains with 3 copies need 4, but pods is 3",
@@ -43,10 +56,16 @@ class Values(unittest.TestCase):
     def test_a_name_that_no_service_can_have_is_refused(self):
         self.assertIn("cannot name a service", render("pods=3", name="1.shop").stderr)
 
+    def test_memory_settings_that_fit_are_accepted(self):
+        for values in ("memoryMax=1920M", "memoryMax=256M,chains=8,pods=4", "memoryMax=9G,resources.limits=null",
+                       "memoryMax=9G,engine=rocksdb", "chains=16"):
+            with self.subTest(values):
+                self.assertEqual(render(values).returncode, 0)
+
     def test_scaling_changes_only_the_number_of_pods(self):
-        few, many = (render(f"chains=16,pods={pods}").stdout for pods in (3, 100))
-        self.assertIn("replicas: 3\n", few)
-        self.assertEqual(few.replace("replicas: 3\n", "replicas: 100\n"), many)
+        few, many = (render(f"chains=16,pods={pods}").stdout for pods in (1, 100))
+        self.assertIn("replicas: 1\n", few)
+        self.assertEqual(few.replace("replicas: 1\n", "replicas: 100\n").replace('  one-pod: "yes"\n', ""), many)
 
     def test_the_chart_has_the_version_of_the_library(self):
         header = (ROOT / "include/artillery/version.hpp").read_text()

@@ -9,16 +9,20 @@ keySecret: artillery-key
 # Name of the cluster, which clients need. By default, it is the name of the release. Fixed.
 cluster: ""
 
-# Number of pods, from 3 to 100. With one chain, the pods beyond `copies` are spares.
+# Number of pods, up to 100: either 1, or at least `copies` and `voters`. A single pod has the only copy and the only
+# vote. With one chain, the pods beyond `copies` are spares.
 pods: 3
 # Number of chains. For more data than one pod holds, choose the number of pods that you expect. Fixed.
 chains: 1
-# Number of replicas of each chain. Fixed.
+# Number of replicas of each chain.
 copies: 3
 # Number of copies that a write needs. It must be below `copies`, so that a pod can restart.
 replicasMin: 1
-# The first pods vote on the chain, or on the root of many chains: 3, 5 or 7. Not used with etcd. Fixed.
+# Number of pods that vote on the chain, or on the root of many chains: 3, 5 or 7. Not used with etcd.
 voters: 3
+
+# With true, pods with empty volumes wait for a backup instead of bootstrapping an empty cluster. It can stay set.
+restore: false
 
 # With endpoints, etcd keeps the views of the chains, and no pod votes.
 etcd:
@@ -33,11 +37,12 @@ etcd:
 # Where a replica keeps its objects: memory (with a log on the volume), or rocksdb, which takes about 112 MiB of
 # memory for each replica of many chains. It can change to rocksdb, but not back.
 engine: memory
-# With the engine memory, a chain refuses writes when its keys and values have this size. Each object takes about 100
-# more bytes. A pod holds up to chains * copies / pods replicas, and more while other pods are away.
-memoryMax: 256M
+# With the engine memory, a chain refuses writes when its keys and values have this size, such as 256M. A pod holds
+# chains * copies / pods replicas, which must fit into its memory limit. By default, the agent derives a limit for all
+# its replicas from that of the pod.
+memoryMax: ""
 
-# How a pod learns its zone, so that the copies of many chains are in different zones:
+# How a pod learns its zone, so that the voters and the copies of many chains are in different zones:
 #   none       not at all
 #   podLabel   from its own label topology.kubernetes.io/zone, which Kubernetes sets from version 1.35 on
 #   nodeLabel  from that label of its node; this adds a ClusterRole that may read nodes

@@ -25,10 +25,19 @@
 {{ max (include "artillery.voters" .) .Values.copies (div (add (mul .Values.chains .Values.copies) 15) 16) }}
 {{- end }}
 
+{{/* Empty if one pod can run the cluster. */}}
+{{- define "artillery.whyNotAlone" -}}
+{{- if gt (int .Values.chains) 16 -}}
+a pod holds at most 16 replicas, but chains is {{ .Values.chains }}
+{{- else if gt (int .Values.replicasMin) 1 -}}
+it has one copy, but replicasMin is {{ .Values.replicasMin }}
+{{- end }}
+{{- end }}
+
 {{/* The settings that the data on the volumes depends on. */}}
 {{- define "artillery.fixed" -}}
-{{ dict "cluster" (include "artillery.cluster" .) "chains" (toString .Values.chains) "copies" (toString .Values.copies)
-        "voters" (include "artillery.voters" .) "etcd.prefix" (include "artillery.etcdPrefix" .) "engine" .Values.engine | toJson }}
+{{ dict "cluster" (include "artillery.cluster" .) "chains" (toString .Values.chains)
+        "etcd.prefix" (include "artillery.etcdPrefix" .) "engine" .Values.engine | toJson }}
 {{- end }}
 
 {{/* What both containers have. Nothing here depends on `pods`, so scaling restarts no pod. */}}
@@ -44,6 +53,10 @@ env:
   - {name: PODS_MIN, value: {{ include "artillery.podsMin" . | quote }}}
   - {name: HAS_TABLE, value: {{ include "artillery.hasTable" . | quote }}}
   - {name: GRACE_SECONDS, value: {{ int .Values.terminationGracePeriodSeconds | quote }}}
+  {{- if .Values.restore }}
+  - {name: CHAINS, value: {{ quote .Values.chains }}}
+  - {name: RESTORE_PARTS, value: {{ div (add .Values.chains 15) 16 | quote }}}
+  {{- end }}
   - {name: ZONES, value: {{ .Values.zones }}}
   {{- if eq .Values.zones "podLabel" }}
   - {name: POD_ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}

@@ -9,10 +9,13 @@
 {{- if and (not (include "artillery.hasTable" .)) (ne (int $v.copies) (int $v.voters)) }}
   {{- fail (printf "one chain has as many copies as voters, but copies is %v and voters is %v: set both to 3, 5 or 7" $v.copies $v.voters) }}
 {{- end }}
-{{- if lt (int $v.pods) (int (include "artillery.voters" .)) }}
-  {{- fail (printf "too few pods: %v voters need as many, but pods is %v. Raise pods" $v.voters $v.pods) }}
-{{- end }}
-{{- if lt (int $v.pods) (int (include "artillery.podsMin" .)) }}
+{{- if eq (int $v.pods) 1 }}
+  {{- with include "artillery.whyNotAlone" . }}
+    {{- fail (printf "one pod cannot run this cluster: %s. Raise pods" .) }}
+  {{- end }}
+{{- else if lt (int $v.pods) (int (include "artillery.voters" .)) }}
+  {{- fail (printf "too few pods: %v voters need as many, but pods is %v. Raise pods, or set it to 1" $v.voters $v.pods) }}
+{{- else if lt (int $v.pods) (int (include "artillery.podsMin" .)) }}
   {{- fail (printf "too few pods: %v chains with %v copies need %s, but pods is %v. A pod holds at most 16 replicas, and one of each chain. Raise pods, or install with fewer chains or copies" $v.chains $v.copies (include "artillery.podsMin" .) $v.pods) }}
 {{- end }}
 
@@ -43,7 +46,32 @@
 {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
 {{- $fixed := include "artillery.fixed" . | fromJson }}
 {{- range $name, $was := dig "metadata" "annotations" "artillery/fixed" "{}" $installed | fromJson }}
-  {{- if and (ne $was (get $fixed $name)) (not (and (eq $name "engine") (eq $was "memory"))) }}
+  {{- if and (hasKey $fixed $name) (ne $was (get $fixed $name)) (not (and (eq $name "engine") (eq $was "memory"))) }}
     {{- fail (printf "%s cannot change from '%s' to '%s', since the data on the volumes depends on it: keep it, or restore a backup into a new release" $name $was (get $fixed $name)) }}
+  {{- end }}
+{{- end }}
+
+{{- $podsBefore := int (dig "spec" "replicas" 0 $installed) }}
+{{- if lt (int $v.pods) $podsBefore }}
+  {{- $ready := int (dig "status" "readyReplicas" 0 $installed) }}
+  {{- if lt $ready $podsBefore }}
+    {{- fail (printf "cannot scale down: only %d of %d pods are ready, and a pod that is down hands over nothing. Repair it first. If it has never run, use 'kubectl scale statefulset/%s --replicas=%v', and retry" $ready $podsBefore .Release.Name $v.pods) }}
+  {{- else if not (dig "metadata" "annotations" "artillery/sizes" "" $installed) }}
+    {{- fail (printf "cannot scale down while upgrading from the chart 0.3: upgrade with pods=%d first" $podsBefore) }}
+  {{- end }}
+{{- end }}
+
+{{- /* A release that already has such settings can still be upgraded. NOTES.txt warns of them. */}}
+{{- with include "artillery.memoryProblem" . }}
+  {{- $excess := float64 (include "artillery.memoryExcess" (include "artillery.memorySettings" $ | fromJson)) }}
+  {{- $before := 0.0 }}
+  {{- range dig "spec" "template" "spec" "containers" list $installed }}
+    {{- if eq .name "agent" }}
+      {{- $settings := dict "args" .args "resources" .resources "pods" ($podsBefore | default $v.pods) }}
+      {{- $before = float64 (include "artillery.memoryExcess" $settings) }}
+    {{- end }}
+  {{- end }}
+  {{- if gt $excess $before }}
+    {{- fail . }}
   {{- end }}
 {{- end }}

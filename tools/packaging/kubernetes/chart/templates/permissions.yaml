@@ -4,12 +4,12 @@ apiVersion: v1
 kind: ServiceAccount
 metadata: {name: {{ $name }}, namespace: {{ $namespace }}, labels: {{ include "artillery.labels" . }}}
 ---
-# A pod that stops reads the number of pods, to tell scaling down from a restart.
+# The pods read how many pods, copies and voters there should be. Those of 0.3 read the scale during an upgrade.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: {{ $name }}, namespace: {{ $namespace }}, labels: {{ include "artillery.labels" . }}}
 rules:
-  - {apiGroups: [apps], resources: [statefulsets/scale], resourceNames: [{{ $name }}], verbs: [get]}
+  - {apiGroups: [apps], resources: [statefulsets, statefulsets/scale], resourceNames: [{{ $name }}], verbs: [get]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

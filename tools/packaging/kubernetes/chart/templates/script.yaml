@@ -5,5 +5,7 @@ metadata:
   namespace: {{ quote .Release.Namespace }}
   labels: {{ include "artillery.labels" . }}
 data:
-  pod.sh: |
-    {{- .Files.Get "pod.sh" | nindent 4 }}
+  {{- (.Files.Glob "scripts/*").AsConfig | nindent 2 }}
+  {{- if eq (int .Values.pods) 1 }}
+  one-pod: "yes"
+  {{- end }}

@@ -9,6 +9,8 @@ metadata:
   labels: {{ $labels }}
   annotations:
     artillery/fixed: {{ include "artillery.fixed" . | quote }}
+    # scripts/queries.sh reads these numbers in this order.
+    artillery/sizes: copies={{ $v.copies }} voters={{ $voters }} podsMin={{ include "artillery.podsMin" . }} mayBeAlone={{ if include "artillery.whyNotAlone" . }}0{{ else }}1{{ end }}
 spec:
   serviceName: {{ quote .Release.Name }}
   replicas: {{ $v.pods }}
@@ -18,7 +20,7 @@ spec:
     metadata:
       labels: {{ $labels }}
       annotations:
-        artillery/script: {{ .Files.Get "pod.sh" | sha256sum | quote }}
+        artillery/script: {{ (.Files.Glob "scripts/*").AsConfig | sha256sum | quote }}
         kubectl.kubernetes.io/default-container: agent
         {{- range $name, $value := $v.podAnnotations }}
         {{ quote $name }}: {{ quote $value }}
@@ -41,25 +43,12 @@ spec:
           requiredDuringSchedulingIgnoredDuringExecution:
             - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {{ $labels }}}}
       {{- end }}
+      # Only a preference: a pod must be able to return to its volume, whatever has happened in other zones.
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector: {matchLabels: {{ $labels }}}
-        {{- if and $voters (ne $v.zones "none") }}
-        # Evenly spread pods can still have all voters in one zone.
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          whenUnsatisfiable: DoNotSchedule
-          labelSelector:
-            matchExpressions:
-              - key: statefulset.kubernetes.io/pod-name
-                operator: In
-                values:
-                  {{- range until $voters }}
-                  - {{ $.Release.Name }}-{{ . }}
-                  {{- end }}
-        {{- end }}
       initContainers:
         - name: prepare
           command: [bash, /etc/artillery/script/pod.sh, prepare]
@@ -81,10 +70,10 @@ spec:
             - --chains={{ $v.chains }}
             - --copies={{ $v.copies }}
             {{- end }}
-            {{- if eq $v.engine "memory" }}
-            - --memory-max={{ $v.memoryMax }}
-            {{- else }}
+            {{- if ne $v.engine "memory" }}
             - --engine={{ $v.engine }}
+            {{- else if $v.memoryMax }}
+            - --memory-max={{ $v.memoryMax }}
             {{- end }}
             {{- with $v.etcd.endpoints }}
             - {{ printf "--authority=etcd:%s" (join "," .) | quote }}
@@ -109,8 +98,10 @@ spec:
             failureThreshold: 3
           livenessProbe:
             httpGet: {path: /healthz, port: http}
+            periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 5  # a hung agent ignores SIGTERM, and the pod's period is long
           lifecycle:
             preStop: {exec: {command: [bash, /etc/artillery/script/pod.sh, stop]}}
           {{- include "artillery.container" . | nindent 10 }}

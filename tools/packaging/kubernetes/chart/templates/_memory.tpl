@@ -1,0 +1,45 @@
+{{/* Bytes of a quantity of Kubernetes, such as 1.5Gi, 500M or 2e9. */}}
+{{- define "artillery.bytes" -}}
+{{- $unit := regexFind "[a-zA-Z]*$" (toString .) }}
+{{- $factors := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
+{{- if not (hasKey $factors $unit) }}
+  {{- fail (printf "invalid amount of memory '%v': expected a number with a unit such as Mi or Gi" .) }}
+{{- end }}
+{{- mulf (trimSuffix $unit (toString .)) (get $factors $unit) | int64 }}
+{{- end }}
+
+{{/* Takes a list of the agent's options and a name. Returns that option's number or bytes, or 0. */}}
+{{- define "artillery.option" -}}
+{{- $value := regexFind (printf "--%s[= ][0-9.]+[kKmMgGtT]?" (last .)) (join " " (first .)) | regexFind "[0-9].*" | upper }}
+{{- include "artillery.bytes" (regexReplaceAll "[KMGT]" $value "${0}i") }}
+{{- end }}
+
+{{/* The argument of artillery.memoryExcess for these values. */}}
+{{- define "artillery.memorySettings" -}}
+{{- $v := .Values }}
+{{- $args := concat (list "--chains" $v.chains "--copies" $v.copies) ($v.extraArgs | default list) }}
+{{- if and (eq $v.engine "memory") $v.memoryMax }}
+  {{- $args = concat $args (list "--memory-max" $v.memoryMax) }}
+{{- end }}
+{{- dict "args" $args "resources" $v.resources "pods" $v.pods | toJson }}
+{{- end }}
+
+{{/* MiB by which the explicit sizes in `args` exceed the limit in `resources`, or 0. The agent fits its defaults to
+     the limit. */}}
+{{- define "artillery.memoryExcess" -}}
+{{- $set := dict }}
+{{- range $name := list "chains" "copies" "memory-max" "engine-cache" "history-bytes-max" "state-memory-max" }}
+  {{- $_ := set $set $name (int64 (include "artillery.option" (list $.args $name))) }}
+{{- end }}
+{{- $replicas := max 1 (div (add (mul $set.chains (min $set.copies .pods)) .pods -1) .pods) }}
+{{- $perReplica := add (get $set "memory-max") (get $set "engine-cache") }}
+{{- $sizes := add (mul $replicas $perReplica) (get $set "history-bytes-max") (get $set "state-memory-max") }}
+{{- $limit := int64 (include "artillery.bytes" (((.resources).limits).memory | default 0)) }}
+{{- if and $sizes $limit }}{{ max 0 (add 128 (div (sub $sizes $limit) 1048576)) }}{{ else }}0{{ end }}
+{{- end }}
+
+{{- define "artillery.memoryProblem" -}}
+{{- with int (include "artillery.memoryExcess" (include "artillery.memorySettings" . | fromJson)) -}}
+the memory settings exceed the pod's limit of {{ $.Values.resources.limits.memory }} by {{ . }} MiB. A pod needs memoryMax or --engine-cache for each of its replicas, the other sizes in extraArgs, and 128 MiB. Raise resources.limits.memory, or lower these settings. With an empty memoryMax, the agent follows the limit
+{{- end }}
+{{- end }}
