@@ -162,7 +162,8 @@ TEST_CASE("nodes with a different expect value are reported, and use the chain t
   CHECK_FALSE(all[a].chain());
   CHECK(all[a].remark() == "waiting for 1 more: 1 of the expected 2 nodes are known; " +
                                to_short_string(all.id(alone)) + " expects 1, " + to_short_string(all.id(many)) +
-                               " expects 3: give all nodes of the chain the same `expect`");
+                               " expects 3: give all nodes of the chain the same `expect`, or run `artillery chain "
+                               "resize 2` at a node that expects 1");
   CHECK(all[many].remark().find(to_short_string(all.id(a)) + " expects 2") != std::string::npos);
   CHECK_FALSE(all[alone].chain());
   const auto b = all.start(4);

@@ -295,6 +295,24 @@ TEST_CASE("a crash at any fail point of a state machine or of shared state loses
   }
 }
 
+TEST_CASE("the directory of a lone node migrates whole, after a crash and a power cut at any step") {
+  const std::string work = "lone-directories";
+  dice random = seeded_dice();
+  const std::uint16_t port = tests::own_port();
+  // Each rename is followed by the last of these points, and then synced.
+  for (const std::string name : {"layout.move", "layout.mark", "layout.unmark", "file.sync_again"}) {
+    for (std::uint64_t before = 0;; ++before) {
+      CAPTURE(name, before);
+      ordeal hard{port, dice{random.next()}};
+      REQUIRE(hard.live_alone(work, 1, "") == 0);
+      const int code = hard.live_alone(work, 0, name + "=" + std::to_string(before) + "*off->crash");
+      REQUIRE((code == 128 + SIGKILL || (code == 0 && before > 0)));
+      REQUIRE(hard.live_alone(work, 0, "") == 0);
+      if (code == 0) break;
+    }
+  }
+}
+
 TEST_CASE("a crash at any fail point loses nothing that was acknowledged, and repeats nothing") {
   dice random = seeded_dice();
   const std::uint16_t port = tests::own_port();
@@ -302,7 +320,7 @@ TEST_CASE("a crash at any fail point loses nothing that was acknowledged, and re
   counts second = hits_in_life(true, port, random);
   counts of_machine = hits_of_work("machine-in-memory", port, random);
   for (const auto& [name, actions] : fail_points()) {
-    const bool is_tested_above = of_machine[name] != 0 && !name.starts_with("log.");
+    const bool is_tested_above = name.starts_with("layout.") || (of_machine[name] != 0 && !name.starts_with("log."));
     if (first[name] == 0 && second[name] == 0 && is_tested_above) continue;
     const bool is_second = first[name] == 0 || (second[name] != 0 && random.chance(1, 2));
     const std::string setting = draw_crash(name, actions, certain_hits(is_second ? second[name] : first[name]), random);

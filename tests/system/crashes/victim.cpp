@@ -4,6 +4,8 @@
 // runs a replica at the port until its standard input ends, and prints `hits NAME COUNT` for each fail point.
 //   crash_victim FOLDER PORT map|machine-in-memory|machine-on-disk COUNT
 // Makes so many writes of shared state, or entries of a replicated log, and prints the same kinds of lines.
+//   crash_victim FOLDER PORT lone-directories 1|0
+// Writes directories as lone nodes of 0.3 did (1), or migrates and checks them (0).
 #include <unistd.h>
 
 #include <array>
@@ -19,6 +21,7 @@
 
 #include "artillery/fail_point.hpp"
 #include "artillery/membership.hpp"
+#include "artillery/node/directory.hpp"
 #include "artillery/replication.hpp"
 #include "artillery/replication/memory_store.hpp"
 #include "artillery/replication/quorum_authority.hpp"
@@ -26,7 +29,11 @@
 #include "base/entropy.hpp"
 #include "listing_machine.hpp"
 #include "membership/io/member_snapshot.hpp"
+#include "net/file/durable_file.hpp"
+#include "node/io/directory_layout.hpp"
 #include "node/io/node_directory.hpp"
+#include "node/module_configs.hpp"
+#include "replication/interface/io/directories.hpp"
 #include "replication/register/io/voter_directory.hpp"
 #include "replication/storage/io/chain_disk.hpp"
 #include "replication/storage/io/saved_data.hpp"
@@ -154,6 +161,72 @@ void save_logs(const std::string& folder) {
   }
 }
 
+/// A directory of 0.3 with the folder `alone`.
+struct lone_directory {
+  const char* name;
+  std::size_t expect;
+  bool has_writes;
+  bool has_chain;  ///< the log and the record of a shared chain, too
+};
+constexpr std::array<lone_directory, 4> lone_directories{
+    {{"/grows", 3, true, false}, {"/empty", 3, false, false}, {"/both-1", 1, true, true}, {"/both-3", 3, true, true}}};
+
+/// A file named `origin` in both folders shows where they came from.
+void write_log_and_engine(const std::string& log_path, const std::string& engine, const char* origin, bool has_writes) {
+  for (const std::string& each : {log_path, engine}) {
+    require_done(net::make_directories(each), each);
+    require_done(net::replace_file(each + origin, ""), each);
+  }
+  replication::memory_store objects{1};
+  replication::chain_disk log{{}};
+  require(!log.open(log_path, {1, self}, objects), log_path);
+  log.keep(replication::kept_name{1});
+  replication::record first;
+  first.epoch = first.seq = 1;
+  first.result = {true, first.version()};
+  if (has_writes) log.keep(replication::kept_record{first});
+}
+
+void write_lone_directory(const std::string& path, const lone_directory& kind) {
+  write_log_and_engine(path + "/alone", path + "/engine-alone", "/of-lone", kind.has_writes);
+  if (!kind.has_chain) return;
+  write_log_and_engine(path + "/chain", path + "/engine", "/of-chain", true);
+  require_done(net::make_directories(path + "/register"), path);
+  require_done(detail::node_directory{path, self}.writer_of({7, "test"})(), path);
+}
+
+/// Does what an agent and then its node do at a start.
+void migrate_lone_directory(const std::string& path, const lone_directory& kind) {
+  node_config config;
+  config.directory = path;
+  config.expect = kind.expect;
+  std::string problem;
+  const std::error_code error = upgrade_directory(config, problem);
+  require(!error, problem);
+  const detail::node_settings settings = detail::settings_of(config);
+  const auto plan = detail::plan_directory(settings, detail::contents_of({path, self}, settings), path);
+  require_done(detail::arrange_directory(path, settings, plan, false), path);
+
+  const auto has = [&path](const std::string& name) { return std::filesystem::exists(path + name); };
+  const bool is_private = kind.has_writes && (!kind.has_chain || kind.expect == 1);
+  require(plan.objection.empty() && plan.is_private == is_private && has("/private") == is_private,
+          path + ": wrong chain");
+  require(has("/register") == (kind.has_chain && !is_private), path + ": wrong vote");
+  if (!kind.has_writes) return require(!has("/chain"), path + ": the empty log is still there");
+  const std::string origin = is_private ? "/of-lone" : "/of-chain";
+  require(has("/chain" + origin) && has("/engine" + origin) && replication::may_have_writes(path + "/chain"),
+          path + ": wrong data");
+  require(!is_private || std::filesystem::is_regular_file(path + "/alone"), path + ": 0.3 would start");
+  const bool keeps_other = is_private ? has("/chain.unused/of-chain") && has("/engine.unused/of-chain")
+                                      : has("/alone.unused/of-lone") && has("/engine-alone.unused/of-lone");
+  require(keeps_other == kind.has_chain, path + ": the other data is lost");
+}
+
+void use_lone_directories(const std::string& folder, bool writes) {
+  for (const lone_directory& each : lone_directories)
+    (writes ? write_lone_directory : migrate_lone_directory)(folder + each.name, each);
+}
+
 /// Returns a completion handler for `async_run`.
 auto must_not_fail(const char* what) {
   return [what](std::error_code error) {
@@ -256,6 +329,8 @@ int main(int count, char** words) {
     keep_objects(folder, port);
   else if (const std::string_view work = words[3]; work == "map")
     share_state(folder + "/map", std::stoull(words[4]));
+  else if (work == "lone-directories")
+    use_lone_directories(folder, std::stoull(words[4]) != 0);
   else
     apply_entries(folder, port, work == "machine-on-disk", std::stoull(words[4]));
   for (const std::string_view name : fail_points::names()) print("hits " + std::string{name}, fail_points::hits(name));
