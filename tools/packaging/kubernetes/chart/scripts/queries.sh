@@ -1,5 +1,6 @@
 # shellcheck shell=bash disable=SC2034,SC2153,SC2154  # pod.sh sources this file
 # Reads the state of Kubernetes, of this pod's agent, and of other pods. The image has no JSON parser.
+# Long texts go through pipes: a here-string above 64 KiB needs a temporary file, and /tmp is read-only.
 
 in_brackets() { if [[ $1 == *:* ]]; then echo "[$1]"; else echo "$1"; fi; }
 
@@ -23,7 +24,7 @@ host_of() { echo "$set_name-$1.$set_name.$NAMESPACE.svc"; }
 any_pod_answers() {
   local each answer
   for ((each = 0; each < PODS_MIN; each++)); do
-    if answer=$(ask_agent "$(host_of $each)" "$1") && grep -qE "$2" <<<"$answer"; then return 0; fi
+    if answer=$(ask_agent "$(host_of $each)" "$1") && echo "$answer" | grep -E "$2" >/dev/null; then return 0; fi
   done
   return 1
 }
@@ -51,14 +52,14 @@ read_status() { status=$(artillery status --format jsonl); }
 chain_ids() { capture "${status#*\"chain\":\{}" "\"$1\":\\[([^]]*)" | grep -oE '[0-9a-f]{32}' || true; }
 
 # Prints the ids of the replicas of all data chains, if there is a table of views.
-data_holder_ids() { grep -oE '"replicas":\["[^]]*' <<<"$status" | grep -oE '[0-9a-f]{32}' || true; }
+data_holder_ids() { echo "$status" | grep -oE '"replicas":\["[^]]*' | grep -oE '[0-9a-f]{32}' || true; }
 
 # pod_ids <first> <end>: prints the ids of the present members in this range of ordinals.
 pod_ids() {
   local members member number
   members=$(artillery members --format jsonl) || return
-  while read -r member; do
+  echo "$members" | while read -r member; do
     number=$(capture "$member" "\"name\":\"$set_name-([0-9]+)\"") || continue
     if (($1 <= number && number < $2)); then capture "$member" '"id":"([0-9a-f]{32})"'; fi
-  done <<<"$members"
+  done
 }
