@@ -330,7 +330,7 @@ void core::publish_tag(step& at) {
   if (std::exchange(tag_, next) != next) at.act(action::set_tag{std::move(next)});
   // No event reports a change of this node's own tags.
   const host_list::host* const self = hosts_.find(settings_.id);
-  if (self == nullptr || to_string(self->tag) == tag_) return;
+  if (self == nullptr ? !settings_.hosts_replicas : to_string(self->tag) == tag_) return;
   has_old_members_ = true;
   at.wake_after(own_tag_interval);
 }

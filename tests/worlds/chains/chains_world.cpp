@@ -140,7 +140,7 @@ private:
   std::uint64_t stage_events(std::uint64_t drawn) {
     cluster_growth growth{site_, options_, random_for("growth")};
     switch (swarm_.scenario) {
-      case chains_scenario::resizes: growth.resize_from_one(); return 0;
+      case chains_scenario::resizes: growth.resize_from_one(swarm_.links.loss == 0); return 0;
       case chains_scenario::obstacle: growth.repair_past_obstacle(); return 0;
       case chains_scenario::succession: growth.lose_founders(); return 0;
       case chains_scenario::year: break;

@@ -14,14 +14,16 @@ using namespace std::chrono_literals;
 
 // --- resizes ---
 
-void cluster_growth::resize_from_one() {
+void cluster_growth::resize_from_one(bool has_sound_links) {
+  is_calm_ = has_sound_links && has_root_ && random_.chance(1, 3);  // the table outside has late answers
   machine& first = machines_.front();
   if (!await([&] { return wrong_copies(1); })) return;
   site_.world.run_for(1s);
   if (call(first, chains::operator_calls::kind::resize, 3).error != errc::invalid_argument)
     site_.cluster.checks().fail("M8: a single node accepts three copies");
+  const time_point began_at = site_.world.now();
   for (machine& each : machines_) add(each);
-  if (has_root_ && random_.chance(1, 4)) {
+  if (has_root_ && !is_calm_ && random_.chance(1, 3)) {
     site_.cluster.stop(first);
     first.config.expect = 3;
     site_.cluster.start(first);
@@ -31,6 +33,7 @@ void cluster_growth::resize_from_one() {
   }
   const std::size_t extreme = random_.chance(1, 2) ? 1 : machines_.size();
   if (resize(extreme, extreme) && resize(2, 3)) await([this] { return crowded_zone(); });
+  if (is_calm_) check_pauses(began_at);
   first.config.expect = 3;  // after the loss of its root, it would otherwise begin alone
 }
 
@@ -38,7 +41,7 @@ bool cluster_growth::resize(std::size_t copies, std::size_t root) {
   if (!await([&] { return try_resize(any_of_first(machines_.size()), copies, root) ? "" : "the resize is refused"; }))
     return false;
   site_.cluster.note("resizes", machines_.front());
-  if (random_.chance(2, 3)) disturb();
+  if (!is_calm_) disturb();
   machine& at = any_of_first(machines_.size());
   if (!await([&] { return call(at, chains::operator_calls::kind::check_settled, 0).text; })) return false;
   for (const auto& [chain, row] : chains_process::of(at).core().table().views) {
@@ -147,6 +150,18 @@ void cluster_growth::lose(machine& at) {
 }
 
 // --- checks ---
+
+void cluster_growth::check_pauses(time_point since) {
+  for (node_checks& chain : site_.cluster.checks_of_chains()) {
+    for (const auto& [key, calls] : chain.calls()) {
+      for (const answered_call& each : calls) {
+        if (!each.is_write || each.began_at < since || each.ended_at - each.began_at <= 500ms) continue;
+        chain.fail("M8: a write at " + std::to_string(each.began_at.time_since_epoch() / 1us) + " us waits " +
+                   std::to_string((each.ended_at - each.began_at) / 1ms) + " ms in a resize without faults");
+      }
+    }
+  }
+}
 
 bool cluster_growth::await(const std::function<std::string()>& lack) {
   const time_point until = site_.world.now() + 150s;

@@ -17,7 +17,8 @@ public:
       : site_{site}, options_{options}, random_{random} {}
 
   /// One node grows to all machines. It is resized up and down, with a fault during each resize.
-  void resize_from_one();
+  /// Without a fault, and with `has_sound_links`, no write may wait long.
+  void resize_from_one(bool has_sound_links);
   /// One of three nodes is lost, while another node has a blocked port or cannot reach the table.
   void repair_past_obstacle();
   /// The first three of six machines are lost one after another, and the others are started.
@@ -27,6 +28,7 @@ private:
   bool resize(std::size_t copies, std::size_t root);
   [[nodiscard]] bool try_resize(machine& at, std::size_t copies, std::size_t root);
   [[nodiscard]] chains::call_result call(machine& at, chains::operator_calls::kind what, std::size_t copies);
+  void check_pauses(time_point since);
   void disturb();
   void block_replicas(const machine& of);
   void set_port_closed(const machine& of, bool is_closed);
@@ -49,6 +51,7 @@ private:
   const run_options& options_;
   detail::random random_;
   std::vector<machine>& machines_ = site_.cluster.machines();
+  bool is_calm_ = false;  ///< the resizes meet no fault
   bool has_root_ = machines_.front().config.chains.has_root;
 };
 
