@@ -45,7 +45,7 @@ node_process::node_process(world& where, node_hosts& hosts, machine& on, detail:
                       update_soon();
                     }}},
       settings_{detail::settings_of(modules_.config())},
-      core_{settings_, {}, {on.directory.genesis, {}}, modules_.facts(), random.fork("core")} {
+      core_{settings_, on.config.tags, {on.directory.genesis, {}}, modules_.facts(), random.fork("core")} {
   update_soon();
 }
 

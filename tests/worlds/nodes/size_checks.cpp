@@ -89,7 +89,11 @@ void size_checks::check_data() {
   node_checks& checks = cluster_.checks();
   if (!is_durable() || !checks.violations().empty()) return;
   const replication::view chain = checks.newest_view();
-  if (checks.histories_ended() != 0) return checks.fail("G6: a replica has continued without the newest writes");
+  // Until it has grown, a lone node begins a history at each start.
+  const auto shared =
+      std::ranges::find_if(checks.views(), [](const auto& one) { return one.second.replicas.size() > 1; });
+  if (shared != checks.views().end() && !checks.is_one_history(shared->first, chain.epoch))
+    return checks.fail("G6: the history of the chain has ended");
   key_set acknowledged;
   for (const auto& [key, calls] : checks.calls()) {
     if (std::ranges::any_of(calls, &answered_call::is_write)) acknowledged.insert(key);
