@@ -8,6 +8,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import warnings
 
 import artillery
 
@@ -73,6 +74,17 @@ class Test(unittest.IsolatedAsyncioTestCase):
         self.run_at("a", "key", "use", fresh)
         self.run_at("a", "key", "retire", former)
         self.assertEqual(self.json_at("a", "key", "list")["keys"], [{"id": fresh, "used": True}])
+
+    async def test_a_lone_node_shares_its_locks_after_a_resize(self):
+        first = await self.node("a", timings="lan", replace_after_ms=60_000)
+        await first.put("k", "v", timeout=PATIENCE)
+        second = await self.node("b", timings="lan", expect=2, seeds=[first.members()[0].address])
+        await second.wait_synced(PATIENCE)
+        self.run_at("a", "chain", "resize", "2", "--wait", *WAIT)
+        with warnings.catch_warnings():
+            warnings.simplefilter("error", artillery.PrivateChainWarning)
+            async with first.lock("l"):
+                self.assertIsNotNone(await second.get("l", timeout=PATIENCE))
 
     async def test_a_node_with_many_chains_is_drained(self):
         settings = {"chains": 2, "copies": 1, "expect": 2, "timings": "lan", "replace_voters": False}

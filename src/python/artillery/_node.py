@@ -17,7 +17,7 @@ from ._closing import Closing
 from ._errors import Error, InvalidArgument, NotRunning, Status
 from ._exit import stop_with
 from ._health import Health, health_of
-from ._replicas import PrivateChainCheck
+from ._replicas import PrivateChainCheck, has_shared_chain
 from ._sessions import Lock, Opening, Session, open_with
 from ._state import SharedState
 from ._values import (STRONG, Change, Consistency, Data, Event, Member, Object, Page, Transaction, TransactionResult,
@@ -127,10 +127,14 @@ class Node:
         self._events = Stream(self._calls, "next_event")
         expect = 1 if settings.get("expect") is None else int(str(settings["expect"]))
         self._private_chain = PrivateChainCheck(self._calls) if expect == 1 else None
-        # Leaves can shrink the view to one replica, whose disk a restart then needs. No node knows which others are
-        # about to end, so the rule depends only on the settings.
-        self._stays_in_view = expect > 1 and bool(settings.get("directory")) and b"store_objects=false" not in listed
+        self._expect = expect
+        self._is_durable = expect > 0 and bool(settings.get("directory")) and b"store_objects=false" not in listed
         stop_with(self, self._calls)
+
+    def _stays_in_view(self) -> bool:
+        # Leaves can shrink the view to one replica, whose disk a restart then needs. No node knows which others are
+        # about to end, so the rule does not depend on them.
+        return self._is_durable and (self._expect > 1 or has_shared_chain(self._calls))
 
     async def __aenter__(self) -> Node:
         try:
@@ -148,7 +152,7 @@ class Node:
         try:
             if GeneratorExit not in details:  # a coroutine that is being destroyed cannot wait
                 with contextlib.suppress(Error, RuntimeError), self._calls.deferring_results():
-                    if not self._stays_in_view:
+                    if not self._stays_in_view():
                         await asyncio.wait([self._calls.start("leave", to_bytes(b""))[1]], timeout=_LEAVING_TIME_MAX)
         finally:
             self.close()

@@ -17,6 +17,17 @@ def _other_replicas(calls: Calls) -> list[Member]:
             and ("replica" in one.tags or {"chains", "root"} <= one.tags.keys())]
 
 
+def has_shared_chain(calls: Calls) -> bool:
+    """Whether this node offers a replica to a shared chain. A node with `expect` 1 does so after a resize."""
+    outcome = calls.read("members")
+    for one in members_of(outcome.result):
+        if one.is_self:
+            # The third word of the reserved tag is 1 only for a private chain.
+            words = one.tags.get("replica", one.tags.get("root", "")).split()
+            return len(words) > 2 and words[2] not in ("1", "01")
+    return False
+
+
 class PrivateChainCheck:
     """For a node with `expect` 1. Warns once if it uses locks while another member hosts a replica."""
 
@@ -32,7 +43,7 @@ class PrivateChainCheck:
             self._follow(0)
 
     def _check(self) -> None:
-        if not self._has_warned and (others := _other_replicas(self._calls)):
+        if not self._has_warned and (others := _other_replicas(self._calls)) and not has_shared_chain(self._calls):
             warnings.warn(f"this node and {others[0].name} can both get the same lock: with expect=1, the default, a "
                           "node has a private chain. Give all nodes the same expect of 2 or more, or all but one "
                           "expect=0", PrivateChainWarning)
