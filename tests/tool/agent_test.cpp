@@ -263,7 +263,7 @@ TEST_CASE("join accepts a host name and merges the two agents into one cluster",
   CHECK_THAT(wrong.err, Catch::Contains("host:port"));
 }
 
-TEST_CASE("the chain of a single agent can be shown but not changed", "[tool][agent]") {
+TEST_CASE("the chain of a single agent can be shown, and keeps its only replica", "[tool][agent]") {
   running_agent agent{{"--name", "alpha"}};
   REQUIRE(agent.command({"status", "--wait"}).code == 0);
   const finished shown = agent.command({"chain", "status"});
@@ -272,7 +272,7 @@ TEST_CASE("the chain of a single agent can be shown but not changed", "[tool][ag
   const json status = json::parse(agent.command({"chain", "status", "-o", "json"}).out);
   CHECK(status.at("epoch") > 1);  // random, so that versions of earlier chains do not recur
   CHECK(status.at("here").at("lease_ms").is_null());
-  const finished refused = agent.command({"chain", "repair"});
+  const finished refused = agent.command({"chain", "remove", "alpha"});
   CHECK(refused.code == 1);
   const finished unknown = agent.command({"chain", "remove", "omega"});
   CHECK(unknown.code == 1);
@@ -372,7 +372,7 @@ TEST_CASE("a forced repair is rejected on a single agent", "[tool][agent][force]
   REQUIRE(agent.command({"status", "--wait"}).code == 0);
   const finished refused = agent.command({"chain", "repair", "--force", "--yes"});
   CHECK(refused.code == 1);
-  CHECK_THAT(refused.err, Catch::Contains("is no replica of the chain"));
+  CHECK_THAT(refused.err, Catch::Contains("serves a private chain"));
 }
 
 TEST_CASE("a subscriber receives only events of its topic", "[tool][agent]") {

@@ -42,6 +42,17 @@ nlohmann::json other_keys_refusal() {
       "same key at all: then nothing is lost. If they belong to other clusters, add --other-clusters");
 }
 
+bool serves_private_chain(const served_node& node) {
+  const node_status status = node.status();
+  return status.expect == 1 && !status.is_resized && status.chain == chain_state::formed;
+}
+
+nlohmann::json private_chain_refusal() {
+  return control::error_reply("not_serving",
+                              "this agent serves a private chain (--expect 1); nothing was changed. To add agents, "
+                              "start them with --expect 2 or more, and run `artillery chain resize N` here");
+}
+
 /// The reply when `restart` failed.
 nlohmann::json restart_refusal(std::error_code error, const served_node& node) {
   using artillery::errc;
@@ -89,6 +100,7 @@ nlohmann::json replace_refusal(std::error_code error, const replacement_names& n
   const std::string& gone = names.gone;
   const std::string& by = names.by;
   const std::string unchanged = "; the voters were not changed. ";
+  if (serves_private_chain(node)) return private_chain_refusal();
   if (error == errc::unknown_member)
     return control::error_reply("unknown_member", by + " is not present, or does not ask to join the chain" +
                                                       unchanged +
@@ -136,11 +148,7 @@ nlohmann::json change_refusal(std::error_code error, const view_change& what, co
   if (error == errc::not_tail) {
     return control::error_reply("not_tail", "only the tail can do this: run the command at " + tail_of(node));
   }
-  if (const node_status status = node.status(); status.expect == 1 && !status.is_resized && what.what == kind::add) {
-    return control::error_reply("not_serving",
-                                "this agent has a private chain (--expect 1). To add agents, start them with --expect "
-                                "2 or more, and run `artillery chain resize N` here");
-  }
+  if (what.what == kind::add && serves_private_chain(node)) return private_chain_refusal();
   if (what.what == kind::restart) return restart_refusal(error, node);
   if (error == errc::not_serving) {
     return control::error_reply("not_serving",
@@ -207,6 +215,7 @@ void force_chain(served_node& node, const control::message& request, const reply
                                "(`artillery chain repair`); nothing was changed"),
           std::nullopt);
     if (error == errc::unknown_key) return done(other_keys_refusal(), std::nullopt);
+    if (error == errc::not_serving && serves_private_chain(node)) return done(private_chain_refusal(), std::nullopt);
     if (has_table(node) && (error == errc::not_serving || error == errc::stale_epoch))
       return done(root_force_refusal(error), std::nullopt);
     if (error == errc::not_serving)

@@ -27,7 +27,7 @@ public:
 private:
   [[nodiscard]] nlohmann::json beat() const override {
     const node_status now = node().status();
-    const std::string& pending = now.pending_changes.empty() ? now.chain_remark : now.pending_changes;
+    const std::string& pending = now.chain_remark.empty() ? now.pending_changes : now.chain_remark;
     return {{"ok", true}, {"more", true}, {"pending_changes", printable(pending)}};
   }
 
@@ -41,6 +41,8 @@ private:
     node().async_resize(*size, how, cancellable_step([this](std::error_code error, const resize_result& result) {
       if (error == errc::timed_out)
         return fail(error, "the resize continues, and `artillery chain wait` waits for it: " + result.reason);
+      if (const std::string remark = node().status().chain_remark; error == errc::not_serving && !remark.empty())
+        return fail(error, "the size was not changed: " + remark);
       if (error) return fail(error, result.reason);
       finish({{"ok", true}, {"size", result.size}, {"former_size", result.former_size}});
     }));

@@ -57,6 +57,14 @@ void check_table_options(const agent_options& options) {
   if (!options.uses_leases)
     throw CLI::ValidationError("--no-leases", "cannot be used with " + cause +
                                                   ", since each strong read would ask the table of views: remove it");
+  // The library checks this only when the node runs, so `config check` would accept it.
+  constexpr std::size_t lone_chains_max = 16;
+  if (options.expect == 1 && options.authority.endpoints.empty() &&
+      (options.chains > lone_chains_max || options.copies > 1))
+    throw CLI::ValidationError(
+        options.copies > 1 ? "--copies" : "--chains",
+        "a single agent holds one copy of at most " + std::to_string(lone_chains_max) +
+            " chains: lower the number, or add --expect 3. `artillery chain resize` adds copies later");
 }
 
 }  // namespace

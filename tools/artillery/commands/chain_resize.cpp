@@ -12,7 +12,7 @@
 #include "control/reply.hpp"
 #include "output/event_text.hpp"
 #include "output/print.hpp"
-#include "output/progress_line.hpp"
+#include "output/wait_reporter.hpp"
 
 namespace tool {
 
@@ -40,8 +40,11 @@ constexpr artillery::duration settle_timeout = std::chrono::hours{1};
 json follow_pending_changes(control::client& agent, json request, artillery::duration timeout) {
   const artillery::time_point deadline = artillery::clock::now() + timeout;
   json reply = agent.request(std::move(request), timeout).head;
-  for (progress_line line; reply.value("more", false); reply = agent.next_part(deadline - artillery::clock::now()).head)
-    line.show(field_text(reply, "pending_changes"));
+  wait_reporter progress;
+  while (reply.value("more", false)) {
+    progress.show(field_text(reply, "pending_changes"));
+    reply = agent.next_part(deadline - artillery::clock::now()).head;
+  }
   reply.erase("ok");
   return reply;
 }

@@ -12,6 +12,7 @@
 #include "output/print.hpp"
 #include "output/replica_text.hpp"
 #include "output/table.hpp"
+#include "output/wait_reporter.hpp"
 
 namespace tool {
 
@@ -60,22 +61,6 @@ std::string why_not_serving(const json& status) {
 std::string remark_of(bool is_formed, const std::string& remark) {
   return is_formed ? remark : "no chain is in force: " + remark;
 }
-
-/// Prints what a command waits for, if that takes long.
-class wait_reporter {
-public:
-  void show(const std::string& remark) {
-    const artillery::time_point now = artillery::clock::now();
-    if (now < next_ || remark == shown_) return;
-    next_ = now + std::chrono::seconds{1};
-    shown_ = remark;
-    output::print_to_error("waiting: " + output::printable(remark) + '\n');
-  }
-
-private:
-  artillery::time_point next_ = artillery::clock::now() + std::chrono::seconds{2};
-  std::string shown_;
-};
 
 /// Subscribes to changes of the chain. Returns false if the agent refuses that, since it has too many connections.
 bool watch_chain(control::client& events, artillery::duration timeout) {
