@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/deadline.hpp"
+#include "node/chain_tags.hpp"
 #include "node/diagnosis/pending_changes.hpp"
 #include "node/mutant.hpp"
 
@@ -29,6 +30,19 @@ std::string explain_unsettled(const size_answers& answers, const node_step& step
       text += "; " + step.lives.name_of(who) + " runs an older release, which ignores the size: upgrade it";
   }
   return text;
+}
+
+/// Returns where to resize if this node waits beside a private chain, which it cannot use. Otherwise the text is empty.
+std::string refer_to_lone_node(const node_step& step) {
+  if (!step.settings.has_replica() || step.facts.is_private || step.genesis != 0) return {};
+  for (const membership::member& each : step.facts.members) {
+    const auto text = each.tags.find(std::string{node_config::replica_tag});
+    const auto tag = text == each.tags.end() ? std::nullopt : parse_replica_tag(text->second);
+    if (tag && tag->expect == 1 && step.lives.is_present(each.id))
+      return "this node has no chain yet. To share the private chain of " + step.lives.name_of(each.id) +
+             ", resize at that node";
+  }
+  return {};
 }
 
 }  // namespace
@@ -67,6 +81,10 @@ void resize_procedure::advance(open_call& one, node_step& step, bool is_serving)
     if (one.reached == stage::check && verdict.error) return end(one, verdict.error, verdict.reason, step);
   }
   if (!is_serving && one.reached == stage::wait && !step.settings.needs_chain) return end(one, {}, {}, step);
+  if (!is_serving && one.reached == stage::check) {
+    if (std::string text = refer_to_lone_node(step); !text.empty())
+      return end(one, errc::not_serving, std::move(text), step);
+  }
   if (!is_serving) one.result.reason = "this node reaches no chain: see its status";
   if (is_serving && one.reached == stage::check && step.now < *one.until) check(one, step);
   if (one.reached == stage::write && one.written) end_write(one, *one.written, step);

@@ -42,7 +42,10 @@ std::vector<machine*> cluster_changes::hosts_in_service() {
 machine* cluster_changes::any_running_node() {
   std::vector<machine*> all;
   for (machine& each : cluster_.machines()) {
-    if (each.process != nullptr) all.push_back(&each);
+    if (each.process == nullptr) continue;
+    all.push_back(&each);
+    // The nodes that wait for a private chain only refuse.
+    if (each.process->modules().is_private() && random_.chance(2, 3)) return &each;
   }
   return all.empty() ? nullptr : all[static_cast<std::size_t>(random_.below(all.size()))];
 }
