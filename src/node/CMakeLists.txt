@@ -10,7 +10,7 @@ set(core_sources chain_lives.cpp chain_tags.cpp core.cpp keys_tag.cpp module_con
   procedures/shrink_procedure.cpp procedures/size_census.cpp procedures/size_keeper.cpp procedures/staying_replicas.cpp
   voter_roll.cpp procedures/voter_plan.cpp procedures/voter_keeper.cpp procedures/replica_mover.cpp procedures/tail_request.cpp
   procedures/chain_answers.cpp procedures/chain_bootstrap.cpp procedures/chain_conflicts.cpp procedures/replica_table.cpp
-  procedures/private_register.cpp
+  procedures/private_register.cpp procedures/resized_chain_check.cpp
   procedures/chain_contact.cpp procedures/copy_answers.cpp procedures/departure.cpp procedures/force_procedure.cpp
   procedures/formation.cpp procedures/key_changes.cpp procedures/key_monitor.cpp procedures/leave_procedure.cpp
   procedures/loss_recovery.cpp procedures/replace_procedure.cpp procedures/route_keeper.cpp procedures/stop_check.cpp

@@ -111,6 +111,7 @@ void node_core::on_reply(node_reply reply) {
   needs_update_ = true;
   switch (reply.of.to) {
     case ticket::owner::formation: return formation_.on_reply(reply);
+    case ticket::owner::resized_check:
     case ticket::owner::sharing: return private_.on_reply(reply);
     case ticket::owner::contact: return contact_.on_reply(reply);
     case ticket::owner::recovery: return recovery_.on_reply(std::move(reply));
@@ -310,7 +311,8 @@ void node_core::diagnose(node_step& step) {
   }
   const std::vector<std::string> slow = explain_slow_machines(survey_.figures(), step.facts.replica, step.lives);
   if (!slow.empty() || !step.facts.replica.disk_remark.empty()) routes_.excuse_relayed_votes(step.now);
-  diagnosis_.update({formation_.bootstrap(), formation_.former_cluster(), formation_.conflict(), recovery_.conflict(),
+  const std::optional<chain_conflict>& refusal = private_.conflict() ? private_.conflict() : formation_.conflict();
+  diagnosis_.update({formation_.bootstrap(), formation_.former_cluster(), refusal, recovery_.conflict(),
                      twins_.conflict(), contact_.is_serving(), recovery_.is_returning(step.now), slow},
                     step);
   report_ = {diagnosis_.state(),    diagnosis_.remark(), leave_.remark(),   formation_.bootstrap().malformed(),

@@ -24,6 +24,7 @@ struct ticket {
   enum class owner : std::uint8_t {
     formation,
     sharing,
+    resized_check,
     contact,
     recovery,
     leave,

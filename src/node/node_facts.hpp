@@ -73,6 +73,7 @@ struct node_facts {
   std::vector<endpoint> foreign_on_links;  ///< nodes of other clusters
 
   // --- membership ---
+  bool has_seeds = false;
   membership::member self;
   std::vector<membership::member> members;  ///< including this node; with many chains, after `read_root_tags`
   std::vector<key_mismatch> key_mismatches;

@@ -118,7 +118,7 @@ const std::map<finding_code, void (*)(known_node&)> causes_at_node{
     {data_unused, [](known_node& at) { at.facts.unused_logs = {"alone"}; }},
     {data_damaged, [](known_node& at) { at.facts.had_damaged_log = true; }},
     {data_missing, [](known_node& at) { at.facts.lacked_log = true; }},
-    {private_chain, [](known_node& at) { at.settings.expect = 1; }},
+    {private_chain, [](known_node& at) { at.facts.is_private = true; }},
     {state_machine_failed, [](known_node& at) { at.facts.log = {.state = machine_state::failed}; }},
     {state_machine_stalled, [](known_node& at) { at.facts.log = {.state = machine_state::stalled}; }},
     {log_incomplete, [](known_node& at) { at.own.machine = machine_state::absent; }},

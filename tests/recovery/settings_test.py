@@ -30,8 +30,9 @@ def grow_by_backup(cluster, *options):
     a.run("backup", backup)
     for node in (b, c, d, a):
         node.stop()
-    check_refusal(a, "restore", *options)
-    check(a.keeps(), "a refused start has erased data")
+    if options:
+        check_refusal(a, "restore", *options)
+        check(a.keeps(), "a refused start has erased data")
     for node in (a, b, c):
         node.wipe()
     cluster.run("restore", backup, "--dir", a.directory, *options)
@@ -47,12 +48,30 @@ def test_settings_of_one_agent_change_to_many_chains_by_a_backup(cluster):
     grow_by_backup(cluster, "--chains", "2")
 
 
+def test_settings_of_a_grown_agent_begin_no_empty_chain_after_it_lost_its_directory(cluster):
+    a, b, c = cluster.nodes[:3]
+    cluster.start(a, expect=1)
+    a.fill(5)
+    cluster.start(b, c)
+    shows(a, r"which \w .* and \w .* cannot join yet")
+    a.run("chain", "resize", 3, "--wait")
+    check("would not rejoin" in a.output(), "the log does not advise another `expect`")
+    a.kill()
+    a.wipe()
+    cluster.start(a, expect=1)
+    shows(a, "Restart it with `expect` 3")
+    for operation, value in (("get", None), ("put", b"value")):
+        check(not a.ask(operation, value, key="key/1")["ok"], "an empty chain serves")
+    a.stop()
+    cluster.start(a)
+    a.check_objects(5)
+
+
 def test_settings_of_three_agents_change_to_one_by_a_backup(cluster):
     a, _, _ = cluster.found_with(5)
     backup = str(cluster.folder / "backup")
     a.stop()
-    check_refusal(a, "belongs to a chain of several nodes", expect=1)
-    cluster.start(a)
+    cluster.start(a, expect=1)  # it returns to its chain
     cluster.wait_for_chain(a)
     a.run("backup", backup)
     cluster.cut_power()

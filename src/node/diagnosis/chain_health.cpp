@@ -142,9 +142,18 @@ std::optional<finding> find_private_chain(const chain_lives& lives) {
   constexpr std::size_t named_max = 3;
   std::vector<node_id> hosts = lives.other_hosts();
   if (hosts.empty()) return std::nullopt;
+  // Only a node that expects others publishes the port of a voter.
+  const auto expecting =
+      std::ranges::count_if(lives.voters(), [&](const auto& one) { return !lives.is_own(one.node); });
+  const bool all_wait = std::cmp_equal(expecting, hosts.size()) && lives.of_a_chain().empty();
   const std::size_t more = hosts.size() - std::min(hosts.size(), named_max);
   hosts.resize(hosts.size() - more);
   const std::string names = lives.names_of(hosts) + (more == 0 ? "" : ", and " + std::to_string(more) + " more");
+  if (all_wait) {
+    return make_finding(finding_code::private_chain, lives.own(),
+                        "this node has a private chain, which " + names + " cannot join yet",
+                        "To replicate it, run `artillery chain resize N` here (in a program: node::async_resize)");
+  }
   return make_finding(
       finding_code::private_chain, lives.own(),
       "this node has a private chain (it began with `expect` 1, the default). It shares no objects or locks with " +

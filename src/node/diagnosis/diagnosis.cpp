@@ -25,7 +25,7 @@ const std::optional<chain_conflict>& first_conflict(const procedure_results& fou
 }
 
 chain_state state_of(const procedure_results& found) noexcept {
-  if (found.lost_data) return chain_state::conflict;
+  if (found.lost_data || (found.refused_founding && found.bootstrap.is_private())) return chain_state::conflict;
   const chain_state said = found.bootstrap.state();
   if (said == chain_state::formed && (found.is_serving || found.bootstrap.is_private())) return said;
   if (found.refused_founding || found.shared_id) return chain_state::conflict;
@@ -131,7 +131,7 @@ void diagnosis::report_lost_majority(const chain_bootstrap& bootstrap, node_step
 }
 
 void diagnosis::report_private_chain(node_step& step) {
-  const auto found = find_private_chain(step.lives);
+  const auto found = conflict_ ? std::nullopt : find_private_chain(step.lives);
   if (!std::exchange(has_private_chain_, found.has_value()) && found) step.log(log_level::warning, found->text());
 }
 

@@ -68,7 +68,7 @@ void examine_membership(const examined_node& node, const finding_sink& found) {
   const std::string missing_key = explain_missing_key(node.chain, node.lives);
   found.add(finding_code::key_mismatch, missing_key.empty() ? explain_refusals(node.chain, node.lives) : missing_key);
   examine_other_clusters(node, found);
-  if (node.facts.is_private) {
+  if (node.facts.is_private && node.report.chain != chain_state::conflict) {
     if (auto separate = find_private_chain(node.lives)) found.all.push_back(*std::move(separate));
   }
   found.add(finding_code::address_doubtful, node.facts.address_remark);

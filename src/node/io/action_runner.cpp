@@ -280,6 +280,7 @@ void action_runner::perform(action::serve_calls& what) {
 }
 
 void action_runner::perform(action::refuse_calls& what) {
+  modules_.note_refusal(what.refuses);
   what.refuses ? modules_.calls->refuse(errc::not_serving) : modules_.calls->wait_again();
 }
 

@@ -130,11 +130,13 @@ std::string node::join_remark() const {
 }
 
 std::error_code node::add_seed(const endpoint& seed) {
+  impl_->modules().note_seed();
   auto& cluster = impl_->modules().cluster;
   return cluster ? cluster->add_seed(seed) : make_error_code(errc::not_running);
 }
 
 std::error_code node::add_seed(std::string_view name) {
+  impl_->modules().note_seed();
   auto& cluster = impl_->modules().cluster;
   return cluster ? cluster->add_seed(name) : make_error_code(errc::not_running);
 }
@@ -172,13 +174,13 @@ std::shared_ptr<detail::chains_module> detail::node_access::chains_of(const node
 
 replication::local_read node::try_read(std::string_view key) const {
   if (const auto& chains = impl_->modules().chains) return chains->try_read(key);
-  const auto& replica = impl_->modules().replica;
-  return replica == nullptr ? replication::local_read{} : replica->try_read(key);
+  const detail::node_modules& modules = impl_->modules();
+  return modules.reads_locally() ? modules.replica->try_read(key) : replication::local_read{};
 }
 
 void node::try_read(std::span<const std::string_view> keys, std::span<replication::local_read> into) const {
   const detail::node_modules& modules = impl_->modules();
-  if (modules.chains == nullptr && modules.replica != nullptr) return modules.replica->try_read(keys, into);
+  if (modules.chains == nullptr && modules.reads_locally()) return modules.replica->try_read(keys, into);
   for (std::size_t i = 0; i < std::min(keys.size(), into.size()); ++i) into[i] = try_read(keys[i]);
 }
 

@@ -15,9 +15,10 @@ constexpr duration share_retry = std::chrono::seconds{1};
 }  // namespace
 
 bool private_register::update(node_step& step, bool has_other_chain) {
+  advise_on_expect(step);
   if (!step.facts.is_private) return false;
-  if (!std::exchange(is_founded_, true)) found(step);
-  if (!step.is_chain_replica()) return false;
+  if (check_.update(step) && !std::exchange(is_founded_, true)) found(step);
+  if (!step.is_chain_replica() || conflict()) return false;
   if (grows_ || step.is_resized()) {
     share(step);
     return false;
@@ -27,6 +28,18 @@ bool private_register::update(node_step& step, bool has_other_chain) {
   grows_ = step.has_reached(started_at_ + 2 * step.settings.settle) && !has_other_chain;
   if (grows_) share(step);
   return grows_;
+}
+
+void private_register::on_reply(const node_reply& reply) {
+  if (reply.of.to == ticket::owner::resized_check) return check_.on_reply(reply);
+  reply_ = reply.problem;
+}
+
+void private_register::advise_on_expect(node_step& step) {
+  if (step.settings.expect != 1 || step.size() == 1 || std::exchange(has_advised_, true)) return;
+  step.log(log_level::warning,
+           "`expect` is 1, so this node would not rejoin its chain after a start without its directory. Set it to " +
+               std::to_string(step.size()) + " for the next start (artillery agent --expect)");
 }
 
 void private_register::found(node_step& step) {
