@@ -30,8 +30,12 @@ void operator_calls::update(table_copy& copy, const host_list& hosts, const std:
     const std::string silence = problem.empty() ? "the table of views has not answered in time" : problem;
     std::optional<call_result> result;
     if (open.asked.what == kind::check_settled) {
-      if (is_late) result = {call, {}, silence};
+      if (is_late) result = {call, errc::timed_out, silence};
       if (has_copy) result = {call, {}, pending_changes(at.settings, copy.rows(), hosts, at.now())};
+    } else if (resizes && at.settings.has_root && !copy.exists() && !problem.empty()) {
+      result = {
+          call, errc::not_serving,
+          "this node has not reached the root yet. If it waits beside a single node, run the resize at that node"};
     } else if (resizes) {
       if (is_late)
         result = {call, open.former ? errc::outcome_unknown : errc::not_serving,

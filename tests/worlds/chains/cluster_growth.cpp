@@ -57,8 +57,7 @@ bool cluster_growth::try_resize(machine& at, std::size_t copies, std::size_t roo
     return false;
   if (has_root_) {
     const auto error = std::make_shared<std::optional<std::error_code>>();
-    at.process->resize(copies, {.timeout = 5s, .root = root},
-                       [error](const detail::call_result& result) { *error = result.error; });
+    at.process->resize(root, {.timeout = 5s}, [error](const detail::call_result& result) { *error = result.error; });
     if (!site_.world.run_until([&] { return error->has_value(); }, 10s) || **error) return false;
   }
   return !call(at, chains::operator_calls::kind::resize, copies).error;
