@@ -105,13 +105,13 @@ class Release:
                             f"--set=image=artillery:test,pods={count},{VARIANTS[self.variant]}", *options)
         self.count = count
 
-    def upgrade(self, values):
-        return self.namespace.helm("upgrade", "shop", CHART, "--reuse-values", f"--set={values}")
+    def upgrade(self, values, *options):
+        return self.namespace.helm("upgrade", "shop", CHART, "--reuse-values", f"--set={values}", *options)
 
-    def scale(self, count):
+    def scale(self, count, *options):
         staying = [self.pod(ordinal) for ordinal in range(min(count, self.count))]
         self.wait_until_reported(ready=self.count)
-        self.upgrade(f"pods={count}")
+        self.upgrade(f"pods={count}", *options)
         self.wait_until_scaled(count)
         require(not any(pod.stopping.is_set() for pod in staying), "scaling has restarted a pod")
 

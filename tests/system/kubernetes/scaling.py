@@ -60,7 +60,7 @@ class Scaling(Release):
         for ordinal in (1, 2, 3):
             self.namespace.ask("DELETE", f"persistentvolumeclaims/state-shop-{ordinal}")
         self.plane.add_volumes(3)
-        self.scale(3)
+        self.scale(3, "--force-conflicts")  # kubectl owns the number of pods
         self.require_size(3)
 
     def it_gets_five_copies_and_voters(self):
