@@ -102,6 +102,19 @@ TEST_CASE("an invalid voter configuration is rejected", "[replication][register]
   CHECK(ended.error() == errc::invalid_configuration);
 }
 
+TEST_CASE("voters that move may have got their votes at the same address", "[replication][register]") {
+  const endpoint reused = endpoint::v4(127, 0, 0, 1, 7400);
+  for (const bool voters_move : {false, true}) {
+    asio::io_context io;
+    quorum_config config;
+    config.node = {1, 3};
+    config.voters_move = voters_move;
+    quorum_authority spare{io.get_executor(), config};
+    const std::error_code refusal = spare.change_voters({{{1, 1}, reused}, {{1, 2}, reused}});
+    CHECK(static_cast<bool>(refusal) == !voters_move);
+  }
+}
+
 TEST_CASE("founding a chain with an invalid first view is rejected", "[replication][register][sockets]") {
   loopback_register voters{1};
   view second = loopback_register::first({0});

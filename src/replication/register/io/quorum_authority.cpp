@@ -9,7 +9,8 @@
 namespace artillery::replication {
 namespace {
 
-std::string fault_of_voters(const std::vector<voter_address>& voters) {
+/// A view keeps the address at which each voter got its vote. If voters move, a later one can have got the same.
+std::string fault_of_voters(const std::vector<voter_address>& voters, bool may_share_addresses = false) {
   if (voters.size() > view_replicas_max) {
     return std::to_string(voters.size()) + " voters; at most " + std::to_string(view_replicas_max) + " are allowed";
   }
@@ -20,7 +21,8 @@ std::string fault_of_voters(const std::vector<voter_address>& voters) {
     for (std::size_t k = 0; k < i; ++k) {
       const std::string other = "voter " + std::to_string(k + 1);
       if (voters[k].node == voters[i].node) return name + " has the node id of " + other + "; each node votes once";
-      if (voters[k].at == voters[i].at) return name + " has the same address as " + other + "; one of them is wrong";
+      if (voters[k].at == voters[i].at && !may_share_addresses)
+        return name + " has the same address as " + other + "; one of them is wrong";
     }
   }
   return {};
@@ -139,7 +141,7 @@ std::error_code quorum_authority::use_voters(std::vector<voter_address> voters) 
 }
 
 std::error_code quorum_authority::change_voters(std::vector<voter_address> voters) {
-  if (voters.empty() || !fault_of_voters(voters).empty()) return errc::invalid_argument;
+  if (voters.empty() || !fault_of_voters(voters, binding_->options.voters_move).empty()) return errc::invalid_argument;
   net::submit(binding_, [voters = std::move(voters)](quorum_driver& of) {
     of.call([&](quorum_core& c, time_point now, quorum_core::sink& out) { c.change_voters(voters, now, out); });
   });
@@ -153,7 +155,7 @@ void quorum_authority::leave_register() {
 }
 
 void quorum_authority::follow_voters(std::vector<voter_address> voters) {
-  if (voters.empty() || !fault_of_voters(voters).empty()) return;
+  if (voters.empty() || !fault_of_voters(voters, binding_->options.voters_move).empty()) return;
   net::submit(binding_, [voters = std::move(voters)](quorum_driver& of) {
     of.call([&](quorum_core& c, time_point now, quorum_core::sink& out) { c.follow_voters(voters, now, out); });
   });
