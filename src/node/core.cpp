@@ -267,6 +267,10 @@ void node_core::publish_tags(node_step& step) {
   // A node without a replica has no space reserved for this tag.
   if (!settings_.has_replica() && membership::size_of(tags) > membership::tags_size_max)
     tags.erase(std::string{node_config::chain_tag});
+  // A lone node reserves no space for the genesis. That fits unless its address is long.
+  if (membership::size_of(tags) > membership::tags_size_max)
+    step.pending.emplace_back("this node cannot publish its chain: shorten its tags by " +
+                              std::to_string(membership::size_of(tags) - membership::tags_size_max) + " bytes");
   if (std::exchange(published_tags_, tags) != tags) step.act(action::set_tags{std::move(tags)});
 }
 
