@@ -57,13 +57,12 @@ void draw_foundings(register_swarm& s, detail::random random) {
 }
 
 /// Changes of the voters. They need voters that support them, and one founding.
-void draw_hand_overs(register_swarm& s, detail::random random) {
+void draw_hand_overs(register_swarm& s, bool draws_any, detail::random random) {
   const bool changes = random.chance(1, 2);
   const std::size_t spares = static_cast<std::size_t>(random.between(1, register_swarm::spares_max));
   const std::uint64_t per_cent = random.between(5, 60);
   if (!changes || s.old_voters != 0 || s.has_other_founder) return;
   s.spares = spares;
-  const bool draws_any = random.chance(1, 3);
   for (member_driving& one : s.driving) {
     one.hand_overs = per_cent;
     one.draws_any_voters = draws_any;
@@ -236,7 +235,7 @@ register_swarm register_swarm_of(std::uint64_t seed, const run_options& options)
   draw_register_network(s, random.fork("network"));
   draw_register_faults(s, random.fork("faults"));
   draw_last_ballots(s, random.fork("last ballots"));
-  draw_hand_overs(s, random.fork("hand-overs"));
+  draw_hand_overs(s, seed % 8 == 4, random.fork("hand-overs"));
   // A question must outlast a few slow round trips.
   s.proposer.patience = std::max(s.proposer.patience, 40 * (s.faults.delay_mean + s.disks.delay_mean));
   leave_out(s, options);
