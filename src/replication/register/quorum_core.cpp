@@ -260,7 +260,8 @@ void quorum_core::begin_force(question_id id, force_request request, time_point 
   force_procedure procedure{id, std::move(request), now};
   if (const auto error = procedure.objection_at_start(register_)) return out.deliver(force_ended{id, error, {}});
   // The voters of the basis may be alive, even if this process was never told to use them.
-  if (voters().empty() && !proposer::check(listed)) use_members(std::move(listed), now, out);
+  const bool are_usable = config_.voters_move ? !listed.empty() : !proposer::check(listed);
+  if (voters().empty() && are_usable) use_members(std::move(listed), now, out);
   forcing_ = std::move(procedure);
   ask_for_procedure(authority_read{}, now, out);
 }
