@@ -35,7 +35,6 @@ enum class chains_mutation : std::uint8_t {
   settles_early,         ///< a resize counts as finished while replicas still move
   keeps_stalled_move,    ///< a move without progress is never abandoned
   plans_while_cut_off,   ///< a node that cannot reach the table remains the planner
-  keeps_cut_off_tail,    ///< a chain waits for a tail that cannot reach the table to admit a node
   merges_past_page,      ///< a merged scan continues behind the last key of a chain that has more
 };
 

@@ -80,8 +80,6 @@ void host_list::update(const std::vector<membership::member>& members, std::size
                        take_number<std::uint64_t>(text)};
     const host* const before = find(each.id);
     known.worsened_at = before == nullptr || before->tag.fitness < known.tag.fitness ? now : before->worsened_at;
-    known.access_changed_at =
-        before == nullptr || before->tag.is_cut_off != known.tag.is_cut_off ? now : before->access_changed_at;
     known.at = each.at.with_port(known.tag.port);
     known.reached_at = each.reached_at.is_none() ? known.at : each.reached_at.with_port(known.tag.port);
     known.runs = runs && known.tag.port != 0;

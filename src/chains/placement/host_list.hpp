@@ -49,10 +49,9 @@ public:
     host_tag tag;
     bool is_present = false;
     time_point absent_since{};
-    bool runs = false;               ///< with a port for replicas, even if it is not offered
-    time_point worsened_at{};        ///< when `tag.fitness` last became worse
-    time_point access_changed_at{};  ///< when `tag.is_cut_off` last changed
-    bool is_older = false;           ///< it runs 0.3
+    bool runs = false;         ///< with a port for replicas, even if it is not offered
+    time_point worsened_at{};  ///< when `tag.fitness` last became worse
+    bool is_older = false;     ///< it runs 0.3
   };
 
   void update(const std::vector<membership::member>& members, std::size_t count, time_point now);

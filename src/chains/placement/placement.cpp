@@ -378,15 +378,17 @@ std::optional<node_id> placement::best_partner(std::size_t chain, const std::vec
   std::vector<const std::string*> zones;
   zones.reserve(others.size());
   for (const node_id& each : others) zones.push_back(&nodes_.at(each).zone);
-  std::optional<std::tuple<bool, bool, host_fitness, std::ptrdiff_t, std::size_t, bool, std::size_t, node_id>> best;
+  std::optional<std::tuple<bool, bool, bool, host_fitness, std::ptrdiff_t, std::size_t, bool, std::size_t, node_id>>
+      best;
   for (const auto& [id, node] : nodes_) {
     if (!node.has_room() || id == instead_of || std::ranges::count(others, id) != 0) continue;
-    if (is_urgent && node.is_busy() && !node.has_replica) continue;
+    const bool may_be_stuck = is_urgent && node.is_busy() && !node.has_replica;
     const auto crowd =
         std::ranges::count_if(zones, [&zone = node.zone](const std::string* each) { return *each == zone; });
     const auto known = shared.find(id);
     const std::tuple cost{node.has_stalled(chain),
                           !has_space(node, chain),
+                          may_be_stuck,
                           node.fitness,
                           crowd,
                           node.chains.size(),

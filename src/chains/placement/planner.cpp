@@ -106,7 +106,9 @@ table_update plan(const table_rows& table, const host_list& hosts, const setting
 
 bool planner::is_in_charge(const table_rows& table, const host_list& hosts, const step& at) {
   const auto needs_planner = [](const auto& each) { return each.second.runs && each.second.tag.needs_planner; };
-  if (at.settings.has_root && std::ranges::none_of(hosts.all(), needs_planner)) return at.facts.is_root_head;
+  if (at.settings.has_root &&
+      (std::ranges::none_of(hosts.all(), needs_planner) || mutant(chains_mutation::plans_while_cut_off)))
+    return at.facts.is_root_head;
   bool is_substitute = at.settings.has_root;  // 0.3 never plans in place of another node
   for (const auto& [id, each] : hosts.all()) {
     if (!each.is_present) continue;

@@ -171,35 +171,19 @@ void replica_host::tend_replica(hosted& own, const situation& now, step& at) {
   // A head that retires holds new writes. So it keeps no record that the chain lacks.
   set_retired(own, now.chain, withdraws, at);
   if (withdraws) return change_view(own, now.chain, replication::view_change::withdraw(own.epoch), at);
-  if (now.here.tail != replication::tail_state::none) admit_wanted(own, now, at);
-  if (!is_in_place(now.here.view, now.wanted)) drop_obstacles(own, now, at);
+  if (now.here.tail == replication::tail_state::none) return;
+  admit_wanted(own, now, at);
+  drop_learners(own, now, at);
 }
 
-/// Drops the members that keep a move from ending. The learner of an abandoned move may never be promoted. A replica
-/// that cannot reach the table can neither withdraw, nor admit a node as the tail.
-void replica_host::drop_obstacles(hosted& own, const situation& now, step& at) {
-  if (at.now() < std::max(own.drops_at, own.epoch_since + unwanted_learner_time)) return;
-  own.drops_at = at.now() + change_timeout;
+/// The learner of an abandoned move may never be promoted. `view_change::remove` would keep it out for good.
+void replica_host::drop_learners(hosted& own, const situation& now, step& at) {
   const replication::view& view = now.here.view;
-  const auto drop = [&](const node_id& node) { at.act(action::hint{node, replication::peer_hint::failed, now.chain}); };
-  const auto stays = [&](const node_id& node, bool is_cut_off) {
-    const host_list::host* const host = now.hosts.find(node);
-    return host != nullptr && host->is_present && host->tag.is_cut_off == is_cut_off &&
-           host->access_changed_at + unfit_patience <= at.now();
-  };
-  const bool has_all = now.wants_all_copies && has_arrived(view, now.wanted, now.hosts);
-  for (const replication::member& each : view.learners) {
-    if (has_all && now.here.tail != replication::tail_state::none) drop(each.id.node);
-  }
-  if (!stays(at.settings.id, false) || now.here.is_storage_blocked() ||
-      view.replicas.size() <= at.settings.replicas_min)
-    return;
-  const auto waits = [&](const node_id& each) { return !has_replica_at(view, each) && stays(each, false); };
-  const bool needs_tail = std::ranges::any_of(now.wanted.nodes, waits) && !mutant(chains_mutation::keeps_cut_off_tail);
-  for (const replication::member& each : view.replicas) {
-    const bool is_obstacle = has_all ? !now.wanted.has(each.id.node) : needs_tail && each == view.replicas.back();
-    if (is_obstacle && stays(each.id.node, true)) return drop(each.id.node);
-  }
+  if (view.learners.empty() || !now.wants_all_copies || !has_arrived(view, now.wanted, now.hosts)) return;
+  if (!at.is_due(std::max(own.changes_at, own.epoch_since + unwanted_learner_time))) return;
+  own.changes_at = at.now() + change_timeout;
+  for (const replication::member& each : view.learners)
+    at.act(action::hint{each.id.node, replication::peer_hint::failed, now.chain});
 }
 
 /// A chain admits nodes by itself only while it lacks copies.

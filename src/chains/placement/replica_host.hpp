@@ -50,7 +50,6 @@ private:
     bool is_erased = false;
     holder_check holders{};
     std::size_t copies = 0;  // of the last `action::set_copies`
-    time_point drops_at = time_point::min();
   };
   /// One chain, as this node sees it.
   struct situation {
@@ -69,7 +68,7 @@ private:
   [[nodiscard]] static bool should_withdraw(const hosted& own, const situation& now, step& at);
   static void tend_replica(hosted& own, const situation& now, step& at);
   static void tend_outsider(hosted& own, const situation& now, table_copy& copy, step& at);
-  static void drop_obstacles(hosted& own, const situation& now, step& at);
+  static void drop_learners(hosted& own, const situation& now, step& at);
   static void admit_wanted(hosted& own, const situation& now, step& at);
   static void set_retired(hosted& own, std::size_t chain, bool retires, step& at);
   static void change_view(hosted& own, std::size_t chain, const replication::view_change& what, step& at);

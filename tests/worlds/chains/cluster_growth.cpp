@@ -91,25 +91,39 @@ void cluster_growth::disturb() {
 
 void cluster_growth::repair_past_obstacle() {
   if (!await([&] { return wrong_copies(3) + wrong_root(3); })) return;
-  const bool cuts_off_planner = !has_root_ || random_.chance(1, 4);
-  const auto plans = [&](const machine& at) {
-    if (has_root_) return site_.cluster.checks().newest_view().replicas.front().id.node == at.directory.id;
-    return std::ranges::none_of(
-        machines_, [&](const machine& each) { return each.is_in_service && each.directory.id < at.directory.id; });
-  };
-  const machine& obstacle = cuts_off_planner ? *std::ranges::find_if(machines_, plans) : machines_[3];
-  site_.cluster.note(cuts_off_planner ? "planners_cut_off" : "unusable_nodes", obstacle);
   for (node_checks& each : site_.cluster.checks_of_chains()) each.on_partition(true);
-  cuts_off_planner ? site_.table.refuse(obstacle.index) : block_replicas(obstacle);
-  add(machines_[3]);
+  !has_root_ || random_.chance(1, 4) ? cut_off_planner() : add_unusable_node();
+}
+
+void cluster_growth::add_unusable_node() {
+  machine& unusable = machines_[3];
+  site_.cluster.note("unusable_nodes", unusable);
+  block_replicas(unusable);
+  add(unusable);
   site_.world.run_for(std::chrono::milliseconds{random_.below(3000)});
-  lose(machines_[(obstacle.index + 1 + static_cast<std::size_t>(random_.below(2))) % 3]);
+  lose(any_of_first(3));
   add(machines_[4]);
   await([&] { return wrong_copies(3); });
+  set_port_closed(unusable, false);
+  site_.cluster.kill(unusable, false);  // a restart ends its rest
+}
+
+void cluster_growth::cut_off_planner() {
+  for (machine& each : machines_) add(each);
+  site_.world.run_for(3s);
+  const auto rank = [this](const machine& at) {
+    return std::pair{has_root_ && site_.cluster.checks().newest_view().replicas.front().id.node != at.directory.id,
+                     at.directory.id};
+  };
+  const machine& planner = *std::ranges::min_element(machines_, {}, rank);
+  machine& other = machines_[(planner.index + 1) % machines_.size()];
+  site_.cluster.note("planners_cut_off", planner);
+  site_.table.refuse(planner.index);
+  const std::size_t copies = random_.chance(1, 2) ? 3 : 4;
+  if (copies == 3) lose(other);
+  if (copies == 4) await([&] { return call(other, chains::operator_calls::kind::resize, copies).text; });
+  await([&] { return wrong_copies(copies); });
   site_.table.refuse({});
-  if (cuts_off_planner) return;
-  set_port_closed(obstacle, false);
-  site_.cluster.kill(machines_[3], false);  // a restart ends its rest
 }
 
 /// Mostly, the node can still open connections itself.

@@ -19,7 +19,7 @@ public:
   /// One node grows to all machines. It is resized up and down, with a fault during each resize.
   /// Without a fault, and with `has_sound_links`, no write may wait long.
   void resize_from_one(bool has_sound_links);
-  /// One of three nodes is lost, while another node has a blocked port or cannot reach the table.
+  /// The chains need new replicas, while one node has a blocked port or cannot reach the table.
   void repair_past_obstacle();
   /// The first three of six machines are lost one after another, and the others are started.
   void lose_founders();
@@ -30,6 +30,8 @@ private:
   [[nodiscard]] chains::call_result call(machine& at, chains::operator_calls::kind what, std::size_t copies);
   void check_pauses(time_point since);
   void disturb();
+  void add_unusable_node();
+  void cut_off_planner();
   void block_replicas(const machine& of);
   void set_port_closed(const machine& of, bool is_closed);
   void add(machine& at);
