@@ -13,6 +13,17 @@ namespace {
 constexpr duration settled_poll_interval = std::chrono::milliseconds{200};
 constexpr duration settled_poll_timeout = std::chrono::seconds{5};
 
+/// The size of the root is already stored, so no error may claim that nothing has changed.
+resize_calls::handler after_resized_root(resize_calls::handler next) {
+  return [next = std::move(next)](std::error_code error, resize_result result) {
+    if (!error) return next(error, std::move(result));
+    result.reason = "the root has its new size, but the number of copies is not confirmed, so retry the resize: " +
+                    (result.reason.empty() ? error.message() : result.reason);
+    if (error != errc::busy && error != errc::not_running) error = errc::outcome_unknown;
+    next(error, std::move(result));
+  };
+}
+
 }  // namespace
 
 duration resize_calls::open_call::time_left() const noexcept {
@@ -86,8 +97,9 @@ void resize_calls::resize_root(call_id id, open_call& call) {
 }
 
 void resize_calls::resize_chains(call_id id, open_call& call) {
+  handler next = then(id, call.how.wait ? &resize_calls::await_chains : &resize_calls::succeed);
   chains_->resize(call.size, resize_options{call.how},
-                  then(id, call.how.wait ? &resize_calls::await_chains : &resize_calls::succeed));
+                  has_root_ ? after_resized_root(std::move(next)) : std::move(next));
 }
 
 void resize_calls::await_chains(call_id id, open_call& call) {
