@@ -74,12 +74,17 @@ void replace_procedure::prepare(replacement& one, node_step& step) {
   if (gone != by && (lists_node(chain.replicas, gone) || lists_node(chain.learners, gone))) one.had_replica = true;
   const bool votes = lists_node(chain.voters, by);
   const bool gets_vote = lists_node(chain.voters, gone) || (!votes && chain.voters.size() < step.size());
-  const bool is_pointless = votes ? gets_vote && gone != by : !gets_vote && !one.had_replica;
+  const bool moves_only_copy = !votes && !gets_vote;
+  // In a repeated call, `by` already has the replica. A call may also admit a removed node again.
+  const bool has_copy = gone != by && (lists_node(chain.replicas, by) || lists_node(chain.learners, by));
+  const bool is_pointless =
+      moves_only_copy ? !one.had_replica && !has_copy && !roll.is_dismissed(by) : votes && gets_vote && gone != by;
   if (is_pointless || roll.is_drained(by)) return end(one, errc::invalid_argument, step);
 
   // Only nodes that have been replicas publish where they vote.
   const auto voter = roll.as_new_voter(by);
-  const bool needs_copy = !voter || roll.is_dismissed(by) || (one.had_replica && step.lives.is_present(gone));
+  const bool needs_copy =
+      !voter || moves_only_copy || roll.is_dismissed(by) || (one.had_replica && step.lives.is_present(gone));
   if (needs_copy && !lists_node(chain.replicas, by)) {
     const bool is_admitted = lists_node(chain.learners, by);
     if (step.has_reached(one.until)) return end(one, is_admitted ? errc::timed_out : errc::unknown_member, step);
