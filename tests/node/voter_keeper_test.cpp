@@ -127,6 +127,26 @@ TEST_CASE("a voter is replaced when it has not worked for replace_after", "[node
   CHECK(a.after(1min) == "abd");
 }
 
+TEST_CASE("a voter that cannot write for replace_after hands its vote over", "[node][voters]") {
+  voting_node a{"bac", "abc"};
+  a.facts.votes.voted_genesis = 99;
+  a.facts.votes.votes = false;
+  a.after(0s);
+  SECTION("to the node that has taken its replica") {
+    a.adopt("bcd", "abc");
+    a.facts.replica.role = replication::role::none;
+    CHECK(a.after(9min).empty());
+  }
+  SECTION("to a spare, which the tail must admit first") {
+    a.facts.now += 10min;
+    a.change_if_healthy("d");
+    REQUIRE(a.find<action::send_message>() != nullptr);
+    CHECK(a.find<action::send_message>()->to == id('c'));
+    a.adopt("bacd", "abc");
+  }
+  CHECK(a.after(1min) == "bcd");
+}
+
 TEST_CASE("an absent voter keeps its vote", "[node][voters]") {
   voting_node a{"abd", "abc"};
   a.set("c", member_state::failed);
@@ -259,10 +279,18 @@ TEST_CASE("a spare node that replaces a voter gets a copy, then the vote", "[nod
 TEST_CASE("a replacement that would give no vote is refused", "[node][voters]") {
   voting_node a{"abcd", "abc"};
   a.facts.drained = {id('e')};
-  const std::string pair = GENERATE("dd", "xd", "bc", "be");
+  const std::string pair = GENERATE("dd", "xf", "bc", "be");
   a.replace.begin({7, id(pair[0]), id(pair[1]), 1min}, a.facts.now);
   CHECK(a.after(0s).empty());
   CHECK(a.out.results.at(0).error == errc::invalid_argument);
+}
+
+TEST_CASE("a finished replacement can be repeated, also if neither node votes", "[node][voters]") {
+  voting_node a{"abd", "abc"};
+  a.replace.begin({7, id('e'), id(GENERATE('b', 'd')), 1min}, a.facts.now);
+  a.after(0s);
+  CHECK(a.out.actions.empty());
+  CHECK_FALSE(a.out.results.at(0).error);
 }
 
 TEST_CASE("the tail serves only current requests of the chain's nodes", "[node][voters]") {

@@ -50,3 +50,18 @@ def test_a_spare_replaces_a_running_voter_and_then_a_lost_one(cluster):
     c.run("chain", "replace", "b", spare.name)
     wait_for_voters(c, c, d, spare)
     wait_until("the surplus replica withdraws", lambda: set(cluster.replicas(c)) == {c, d, spare})
+
+
+def test_a_voter_that_cannot_write_gives_its_vote_to_a_spare(cluster):
+    for node in cluster.nodes:
+        node.options += ["--replace-after", "2s"]
+    head, middle, tail = cluster.wait_for_chain(cluster.found_with(5)[0])
+    spare, visitor = cluster.nodes[3:5]
+    cluster.start(spare, visitor)
+    for file in list((middle.directory / "register").iterdir()):
+        file.with_name(file.name + ".new").mkdir()  # blocks the next write of the file
+    wait_until("the tail adds a node", lambda: tail.ask("chain", change="add", node=visitor.id)["ok"])
+    visitor.stop()
+    wait_for_voters(head, head, tail, spare)
+    cluster.cut_power(head)
+    tail.put("after the crash")

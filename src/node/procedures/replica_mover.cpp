@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/mutant.hpp"
+#include "node/procedures/tail_request.hpp"
 
 namespace artillery::detail {
 
@@ -13,6 +14,10 @@ namespace {
 constexpr duration move_interval = std::chrono::seconds{1};
 /// An operator may have added one replica beyond the size. A move needs another one.
 constexpr std::size_t surplus_replicas_max = 2;
+
+bool is_at_tail(const node_step& step) {
+  return step.lives.is_own(step.newest_view().replicas.back().id.node);
+}
 
 /// Whether one zone has all replicas, although the votes would survive its failure. Restarts can lead there, since the
 /// chain admits any spare node.
@@ -80,7 +85,11 @@ void replica_mover::update(const std::vector<outgoing_voter>& outgoing, bool is_
       chain.replicas, [&](const auto& each) { return roll.as_new_voter(each.id.node).has_value(); });
   const bool has_room =
       chain.replicas.size() >= step.size() && chain.replicas.size() < step.size() + surplus_replicas_max;
-  if (are_all_known && has_room && step.lives.is_own(chain.replicas.back().id.node)) admit(outgoing, roll, step);
+  // The tail does not know that this node cannot write its vote.
+  const bool needs_successor = std::ranges::any_of(outgoing, [&](const outgoing_voter& each) {
+    return step.lives.is_own(each.node) && each.why == outgoing_voter::ground::lost;
+  });
+  if (are_all_known && has_room && (is_at_tail(step) || needs_successor)) admit(outgoing, roll, step);
 }
 
 /// A replica that an operator has added stays, unless it gives up a vote, or stood in for a voter that was replaced.
@@ -105,7 +114,7 @@ void replica_mover::admit(const std::vector<outgoing_voter>& outgoing, const vot
   const replication::replica_status& here = step.facts.replica;
   std::erase_if(spares, [&](const node_id& who) {
     const auto is_paused = [&](const replication::readmission& each) { return each.node == who && each.at > step.now; };
-    return !lists_node(here.candidates, who) || std::ranges::any_of(here.readmissions, is_paused);
+    return (is_at_tail(step) && !lists_node(here.candidates, who)) || std::ranges::any_of(here.readmissions, is_paused);
   });
   if (spares.empty() || !step.has_reached(admits_at_)) return;
   const auto answers = spares_.poll(spares, {ticket::owner::voters, of_spares}, step);
@@ -115,11 +124,13 @@ void replica_mover::admit(const std::vector<outgoing_voter>& outgoing, const vot
   const auto chosen = std::ranges::find_if(spares, [&](const node_id& who) {
     const auto found = answers->find(who);
     if (found == answers->end()) return false;
-    return found->second.can_host && found->second.is_sound && (found->second.is_durable || !needs_disk);
+    const size_answer& spare = found->second;
+    const bool may_join = is_at_tail(step) || spare.known.genesis == step.genesis;
+    return may_join && spare.can_host && spare.is_sound && (spare.is_durable || !needs_disk);
   });
   if (chosen == spares.end()) return;
   step.log(log_level::info, step.lives.name_of(*chosen) + " is admitted, to take the place of another node");
-  step.act(action::change_view{replication::view_change::add(*chosen), move_interval});
+  request_change(replication::view_change::add(*chosen), step);
 }
 
 void replica_mover::withdraw(node_step& step) {

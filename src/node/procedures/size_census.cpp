@@ -24,11 +24,12 @@ size_answer size_answer_of(const node_step& step) {
   const replication::replica_status& here = step.facts.replica;
   const bool is_current =
       step.is_chain_replica() && !here.has_uncommitted_size && here.size.serial == step.known_size.serial;
+  const bool can_vote = step.facts.votes.voted_genesis == 0 || step.facts.votes.votes;
   return {.known = {step.genesis, step.known_size},
           .epoch = is_current ? here.view.epoch : 0,
           .replicas_min = step.settings.replicas_min,
           .can_host = step.settings.has_replica() && !here.disk_failed && !step.is_leaving,
-          .is_sound = !here.is_storage_blocked(),
+          .is_sound = !here.is_storage_blocked() && can_vote,
           .is_durable = step.settings.stores_objects,
           .has_log = here.machine == replication::machine_state::complete,
           .pending = describe_pending(step)};

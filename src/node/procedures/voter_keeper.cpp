@@ -12,11 +12,18 @@ namespace {
 
 constexpr duration hand_over_pause_min = std::chrono::milliseconds{250};
 constexpr duration hand_over_pause_max = std::chrono::seconds{8};
+/// No event reports that a vote can be written again.
+constexpr duration own_vote_check_interval = std::chrono::seconds{1};
 
 /// A replica of release 0.1 would not find the next voters.
 bool has_fixed_voters(const node_step& step) {
   return std::ranges::any_of(step.facts.replica.without_storage,
                              [&](const auto& each) { return lists_node(step.newest_view().replicas, each.node); });
+}
+
+/// No other node can see that, so such a voter hands its vote over itself. Proposing a view needs no disk.
+bool is_own_vote_unwritable(const node_step& step) {
+  return step.facts.votes.voted_genesis != 0 && !step.facts.votes.votes;
 }
 
 void report_drained_nodes(node_step& step) {
@@ -51,7 +58,9 @@ void voter_keeper::update(node_step& step) {
   if (!next) return;
   step.pending.push_back(next->summary + (last_error_ ? " (last attempt: " + last_error_.message() + ')' : ""));
   const bool is_head = step.is_chain_replica() && chain.replicas.front().id == step.facts.replica.self;
-  if (is_head && !proposed_ && step.has_reached(retry_at_)) hand_over(*next, roll, step);
+  const bool resigns = is_own_vote_unwritable(step) && lists_node(chain.voters, step.settings.id) &&
+                       !lists_node(next->next, step.settings.id);
+  if ((is_head || resigns) && !proposed_ && step.has_reached(retry_at_)) hand_over(*next, roll, step);
 }
 
 std::vector<node_id> voter_keeper::find_lost_voters(const voter_roll& roll, node_step& step) {
@@ -63,7 +72,10 @@ std::vector<node_id> voter_keeper::find_lost_voters(const voter_roll& roll, node
   for (const replication::member& each : step.newest_view().voters) {
     const node_id& who = each.id.node;
     // The chain would have dropped a replica that has failed, whatever membership reports.
-    if (roll.works(each) || (lists_node(step.newest_view().replicas, who) && !lives.has_lost_vote(each))) continue;
+    const bool runs = roll.works(each) || (lists_node(step.newest_view().replicas, who) && !lives.has_lost_vote(each));
+    const bool is_unwritable = lives.is_own(who) && is_own_vote_unwritable(step);
+    if (runs && !is_unwritable) continue;
+    if (is_unwritable) step.wake_at(step.now + own_vote_check_interval);
     const time_point since = missing_since_[each.id] = before.try_emplace(each.id, step.now).first->second;
     const bool has_stopped = lives.has_lost_vote(each) || (lives.is_gone(who) && !lives.has_failed(who));
     const bool cannot_return = (has_stopped && !lives.keeps_vote(who)) || mutant(node_mutation::replaces_voter_early);

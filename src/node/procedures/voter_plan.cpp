@@ -12,7 +12,7 @@ namespace {
 
 const char* reason_to_leave(outgoing_voter::ground why) noexcept {
   switch (why) {
-    case outgoing_voter::ground::lost: return " is gone, or has lost its vote";
+    case outgoing_voter::ground::lost: return " is gone, or cannot vote";
     case outgoing_voter::ground::dismissed: return " was drained or removed";
     case outgoing_voter::ground::zone: return " shares its zone with too many voters";
   }
