@@ -7,6 +7,7 @@
 #include "artillery/membership/types.hpp"
 #include "artillery/node/types.hpp"
 #include "catch.hpp"
+#include "node/user_tags.hpp"
 
 using namespace artillery;
 using namespace artillery::detail;
@@ -91,4 +92,13 @@ TEST_CASE("replica and chain tags of maximum size fit into the tags of a member"
     CHECK(chain_tags_size_max(expect) < membership::tags_size_max);
   }
   CHECK(node_config::tags_size_max(7) >= 32);
+}
+
+TEST_CASE("a root of any size leaves room for the tag of a zone", "[node]") {
+  node_config config;
+  config.chains.count = 12;
+  for (config.expect = 1; config.expect <= node_config::expect_max; ++config.expect) {
+    CHECK_FALSE(check_user_tags({{"zone", "northamerica-northeast1-a"}}, config).error);
+    CHECK(check_user_tags({{"zone", std::string(200, 'x')}}, config).error == errc::too_large);
+  }
 }
