@@ -153,7 +153,7 @@ TEST_CASE("a chain that begins again gets its size back, but loses no voter by i
   head.keeper = size_keeper{{head.genesis, {4, remembered, true}}};
   head.round();
   REQUIRE(head.did<action::write_size>());
-  CHECK(head.did<action::write_size>()->next == replication::chain_size{4, remembered == 1 ? 3 : remembered});
+  CHECK(head.did<action::write_size>()->next == replication::chain_size{4, remembered == 1 ? 3 : remembered, true});
 
   head.keeper = size_keeper{{head.genesis + 1, {4, remembered}}};
   head.round();

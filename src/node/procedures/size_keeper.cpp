@@ -55,8 +55,12 @@ void size_keeper::write_back(node_step& step) {
   writes_at_ = step.now + write_back_interval;
   step.wake_at(*writes_at_);
   // This node may have missed a later resize, so its size must not take a vote away.
-  const std::size_t replicas = std::max(known_.size.replicas, step.newest_view().voters.size());
-  step.act(action::write_size{{known_.size.serial, replicas}, write_back_interval});
+  const replication::view& chain = step.newest_view();
+  replication::chain_size size = known_.size;
+  size.replicas = std::max(size.replicas, chain.voters.size());
+  // Trimming again would move the votes to whichever nodes have joined first.
+  size.is_trimmed = size.is_trimmed && chain.replicas.size() + chain.learners.size() <= size.replicas;
+  step.act(action::write_size{std::move(size), write_back_interval});
 }
 
 }  // namespace artillery::detail

@@ -51,6 +51,10 @@ void node_checks::on_action(const machine& at, const detail::node_action& what) 
   }
   if ((own != nullptr || std::holds_alternative<detail::action::found_register>(what)) && at.directory.was_in_chain)
     fail(at.config.name + " founds a chain, though its directory was part of one");
+  const auto* change = std::get_if<detail::action::change_view>(&what);
+  if (change != nullptr && change->what.what == replication::view_change::kind::withdraw &&
+      detail::lists_node(at.process->newest_view().voters, at.directory.id))
+    fail("G1: " + at.config.name + " gives up its replica before its vote");
 }
 
 void node_checks::on_view(machine& at) {
@@ -66,6 +70,11 @@ void node_checks::on_view(machine& at) {
   if (before == views_.end() && asked_to_restart_.contains(at.directory.id) && own != views_.begin() &&
       are_of_one_chain(std::prev(own)->first, view.epoch))
     before = std::prev(own);
+  // So may a hand-over, which has the replicas of the view before it.
+  if (const auto earlier = views_.find(view.epoch - 2);
+      before == views_.end() && earlier != views_.end() &&
+      !replication::are_same_voters(earlier->second.voters, view.voters))
+    before = earlier;
   if (here.role == replication::role::single && before != views_.end() && may_lose_writes(at, before->second)) {
     breaks_.insert(view.epoch);
     // All copies in memory were lost. A node that was away with an older one on its disk must raise an alarm.
