@@ -43,8 +43,8 @@ artillery_test(explore_register_mutants TIER long
   LINKS artillery_mutated_chain)
 # Mutants of changing views that only a certain order of events reveals.
 artillery_test(view_mutants TIER long
-  SOURCES checkpoint_mutants_test.cpp copy_mutants_test.cpp eviction_mutants_test.cpp short_lease_mutants_test.cpp new_tail_mutants_test.cpp recovery_mutants_test.cpp view_mutants_test.cpp window_mutants_test.cpp "${PROJECT_SOURCE_DIR}/src/node/procedures/departure.cpp"
-  LINKS artillery_mutated_chain)
+  SOURCES checkpoint_mutants_test.cpp copy_mutants_test.cpp eviction_mutants_test.cpp short_lease_mutants_test.cpp new_tail_mutants_test.cpp recovery_mutants_test.cpp view_mutants_test.cpp window_mutants_test.cpp resize_mutants_test.cpp
+  LINKS artillery_mutated_nodes)
 # The same for membership.
 artillery_test(explore_swim_mutants TIER long
   SOURCES explore_swim_mutants_test.cpp "${PROJECT_SOURCE_DIR}/tests/worlds/explorer/explore_membership.cpp"

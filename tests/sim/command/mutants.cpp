@@ -79,7 +79,8 @@ std::vector<room> rooms_with_mutants() {
           [](auto which) { return !artillery::discovery::concerns_relays(which); }, any);
     } else if (one.name == "nodes") {
       add_mutants<artillery::detail::node_mutation>(one, artillery::detail::node_mutation_names, any, [](auto which) {
-        return which != artillery::detail::node_mutation::leaves_with_last_copy;
+        using enum artillery::detail::node_mutation;
+        return which != leaves_with_last_copy && which != shrink_drops_last_copy && which != shrinks_unconfirmed;
       });
       add_mutants<replication::machines::log_mutation>(one, replication::machines::log_mutation_names, any, any);
       add_mutants<replication::mutation>(one, replication::mutation_names, is_of_recovery, any);
