@@ -111,6 +111,30 @@ TEST_CASE("a shrink drops absent nodes first, and keeps the only copy on a disk"
   CHECK(fleet.replicas_at(all[durable]) == 1);
 }
 
+TEST_CASE("a shrink ends although the node that should keep the copy fails", "[chains][placement][resize]") {
+  ideal_fleet fleet{1, 2};
+  add_nodes(fleet, 2);
+  require_rest(fleet);
+  fleet.resize(1);
+  fleet.tick();
+  fleet.set_present(fleet.rows().wanted_of(0).nodes.front(), false);
+  REQUIRE(fleet.settle());
+  CHECK(pending_changes(fleet.settings(), fleet.rows(), fleet.hosts(), fleet.now()) == "");
+}
+
+TEST_CASE("the only copy does not stay on a full disk", "[chains][placement][resize]") {
+  const bool shrinks = GENERATE(false, true);
+  ideal_fleet fleet{1, shrinks ? 2U : 1U};
+  const std::vector<node_id> all = add_nodes(fleet, 2);
+  require_rest(fleet);
+  const node_id full = fleet.rows().wanted_of(0).nodes.front();
+  for (const node_id& each : all)
+    fleet.change_row(each, [&](auto& row) { row.free_bytes = each == full ? 0 : 1U << 30U; });
+  shrinks ? fleet.resize(1) : fleet.set_fitness(full, host_fitness::unfit);
+  REQUIRE(fleet.settle());
+  CHECK(fleet.replicas_at(full) == 0);
+}
+
 TEST_CASE("a resize is refused for too few nodes, for replicas_min, and for an older release", "[chains][resize]") {
   ideal_fleet fleet{4, 3};
   const std::vector<node_id> all = add_nodes(fleet, 4);

@@ -140,7 +140,8 @@ std::vector<node_id> placement::emptiest(std::size_t count) const {
 
 std::optional<planned_move> placement::next_move() const {
   auto next = drop_copies();
-  if (next || is_frozen()) return next;
+  if (next) return next;
+  if (is_frozen()) return cancel_move();
   next = abandon_move();
   if (!next) next = add_copy();
   if (!next) next = replace_node();
@@ -168,11 +169,23 @@ std::optional<planned_move> placement::drop_copies() const {
     const auto surplus_rank = [&](const node_id& each) {
       const node_load& node = nodes_.at(each);
       const bool is_durable = node.row != nullptr && node.row->free_bytes;
-      return std::tuple{!node.is_present, !serves(each),           !is_durable,        node.is_draining,
-                        node.fitness,     in_zone_of(each, nodes), node.chains.size(), each != nodes.front()};
+      return std::tuple{!node.is_present,        !serves(each),      !is_durable,
+                        node.is_draining,        node.fitness,       !has_space(node, chain),
+                        in_zone_of(each, nodes), node.chains.size(), each != nodes.front()};
     };
     while (nodes.size() > table_.cluster.copies) nodes.erase(std::ranges::max_element(nodes, {}, surplus_rank));
     return planned_move{chain, std::move(nodes)};
+  }
+  return std::nullopt;
+}
+
+/// A move to an absent node cannot end while placement is frozen. Keeping the former replica copies nothing.
+std::optional<planned_move> placement::cancel_move() const {
+  for (const auto& [chain, load] : chains_) {
+    for (const node_id& each : load.nodes) {
+      if (load.is_planned || nodes_.at(each).is_present || has_replica_at(table_.view_of(chain), each)) continue;
+      if (auto next = keep_replica(chain, each)) return next;
+    }
   }
   return std::nullopt;
 }
@@ -229,6 +242,7 @@ std::optional<planned_move> placement::replace_node() const {
 }
 
 /// Moves replicas only to fit nodes. If all replicas of a chain have trouble, its load or its size is the cause.
+/// Then only a node that reports more disk space can help.
 std::optional<planned_move> placement::relieve_node() const {
   const auto is_sound = [this](const replication::member& each) {
     return nodes_.at(each.id.node).is_present && nodes_.at(each.id.node).fitness != host_fitness::unfit;
@@ -243,7 +257,9 @@ std::optional<planned_move> placement::relieve_node() const {
       const auto to = best_partner(chain, others, id);
       // With two copies, the writes wait for this replica, which is worse than a shared zone.
       if (to && serves && others.size() > 1 && in_zone_of(*to, others) > in_zone_of(id, others)) continue;
-      if (to && is_fit(*to, chain) && std::ranges::any_of(view.replicas, is_sound)) {
+      const node_row* const target = to ? nodes_.at(*to).row : nullptr;
+      const bool gains_space = target != nullptr && target->free_bytes && !has_space(node, chain);
+      if (to && is_fit(*to, chain) && (gains_space || std::ranges::any_of(view.replicas, is_sound))) {
         if (auto next = move(chain, id, *to)) return next;
       } else if (auto next = serves ? std::nullopt : keep_replica(chain, id)) {
         return next;
@@ -281,9 +297,7 @@ bool placement::must_go(const node_id& node, std::size_t chain) const {
 
 std::optional<planned_move> placement::spread_over_zones() const {
   std::set<std::string> zones;
-  for (const auto& [id, node] : nodes_) {
-    if (node.has_room()) zones.insert(node.zone);
-  }
+  for (const node_load* each : possible_targets()) zones.insert(each->zone);
   for (const auto& [chain, load] : chains_) {
     const auto has_fewer = [this, &nodes = load.nodes](const std::string& zone, std::size_t than) {
       const auto is_there = [&](const node_id& each) { return nodes_.at(each).zone == zone; };
@@ -311,8 +325,10 @@ std::optional<planned_move> placement::balance_replicas() const {
   for (const auto& [id, node] : nodes_) {
     if (node.is_present && !node.is_draining) by_load[node.chains.size()].push_back(id);
   }
+  std::size_t least = replicas_per_node_max;
+  for (const node_load* each : possible_targets()) least = std::min(least, each->chains.size());
   for (const auto& [load, sources] : by_load) {
-    if (load < by_load.rbegin()->first + 2) break;
+    if (load < least + 2) break;
     bool must_wait = false;
     for (const node_id& from : sources) {
       for (const std::size_t chain : nodes_.at(from).chains) {
@@ -344,6 +360,16 @@ std::optional<planned_move> placement::balance_heads() const {
 }
 
 // --- choices ---
+
+/// Returns the nodes that are fit for the smallest chain. A search for moves to other nodes takes long, and finds none.
+std::vector<const placement::node_load*> placement::possible_targets() const {
+  const auto smallest = static_cast<std::size_t>(std::ranges::min_element(data_bytes_) - data_bytes_.begin());
+  std::vector<const node_load*> targets;
+  for (const auto& [id, node] : nodes_) {
+    if (node.has_room() && is_fit(id, smallest)) targets.push_back(&node);
+  }
+  return targets;
+}
 
 bool placement::is_fit(const node_id& node, std::size_t chain) const {
   return nodes_.at(node).fitness == host_fitness::fit && has_space(nodes_.at(node), chain);

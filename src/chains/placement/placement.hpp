@@ -62,6 +62,7 @@ private:
   };
 
   [[nodiscard]] std::optional<planned_move> drop_copies() const;
+  [[nodiscard]] std::optional<planned_move> cancel_move() const;
   [[nodiscard]] std::optional<planned_move> abandon_move() const;
   [[nodiscard]] std::optional<planned_move> add_copy() const;
   [[nodiscard]] std::optional<planned_move> replace_node() const;
@@ -72,6 +73,7 @@ private:
 
   [[nodiscard]] bool leaves_room(const std::vector<node_id>& taken) const;
   [[nodiscard]] std::vector<node_id> emptiest(std::size_t count) const;
+  [[nodiscard]] std::vector<const node_load*> possible_targets() const;
   [[nodiscard]] bool is_fit(const node_id& node, std::size_t chain) const;
   [[nodiscard]] bool has_space(const node_load& node, std::size_t chain) const;
   [[nodiscard]] bool must_go(const node_id& node, std::size_t chain) const;
