@@ -18,6 +18,12 @@ namespace {
 /// A node without replicas learns of changes at this interval, and sooner while the chains are founded.
 constexpr duration idle_poll_interval = std::chrono::seconds{1};
 constexpr duration founding_poll_interval = std::chrono::milliseconds{100};
+constexpr const char* refused_root_text =
+    "this node began chains of its own with `expect` 1, but other nodes have resized chains. It refuses calls, since "
+    "it "
+    "lacks their data. To join, restart it with a new directory and `expect` 2 or more (artillery agent --expect). "
+    "`artillery backup --dir` saves the data of its present directory";
+
 /// A halted node looks for a rebuilt table at this interval.
 constexpr duration halted_poll_interval = std::chrono::milliseconds{250};
 /// A rebuild must not overlook the members that a node has not met yet after its start.
@@ -102,6 +108,7 @@ void core::update(const facts& now, output& out) {
   const bool has_new_copy = take_replies(at);
   const bool has_news = std::exchange(has_new_members_, false) || has_new_copy;
   if (has_news && guard_.note_proofs(hosts_, at)) static_cast<void>(copy_.refresh(at));
+  if (now.root.is_refused && guard_.cluster() != 0 && halt_.empty()) halt(refused_root_text, at);
   take_questions(at);
   if (!queries_.empty()) answer_surveys(at);
   update_rebuild(at);

@@ -253,6 +253,7 @@ void node_core::update_chain(node_step& step) {
   if (step.genesis != 0 && step.genesis == formation_.bootstrap().private_name())
     size_.pass_on_to(formation_.bootstrap().chain().value_or(0));
   if (private_.update(step, formation_.bootstrap().knows_shared_chain())) resize_.request(settings_.expect);
+  if (private_.conflict()) root_.refuse();
   if (contact_.update(step, formation_)) formation_.reached(step);
   contact_.serve(step, formation_);
   recovery_.update(step, formation_.bootstrap().chain().has_value());

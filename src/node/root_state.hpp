@@ -7,6 +7,7 @@ struct root_state {
   bool is_lost = false;       ///< its data or the majority of its voters is not available
   bool is_divided = false;    ///< other nodes belong to another root
   bool may_lack_key = false;  ///< the missing voters may run with other keys
+  bool is_refused = false;    ///< the root is private, and other nodes have a resized one
 };
 
 }  // namespace artillery::detail

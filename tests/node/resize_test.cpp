@@ -3,6 +3,7 @@
 #include <string>
 
 #include "catch.hpp"
+#include "node/procedures/resized_chain_check.hpp"
 #include "node/resizing_head.hpp"
 
 using namespace artillery;
@@ -48,6 +49,28 @@ TEST_CASE("an impossible resize is refused with its reason, and writes nothing",
   head.adapt = [](auto node, size_answer& answer) { answer.known.genesis += node / 4; };
   head.resize(4);
   check_resize_ends(head, errc::invalid_argument, "chains never merge");
+}
+
+TEST_CASE("a lone node that may be empty does not serve beside a resized chain", "[node][resize]") {
+  const auto serves = [](std::size_t chains, std::uint64_t last, const replication::chain_size& other) {
+    resizing_head lone{1};
+    lone.settings.chains = chains;
+    lone.facts.replica.last = last;
+    lone.add_member();
+    lone.facts.members.back().tags = {{"replica", "127.0.0.1:2 0000000000000043 3 2"},
+                                      {"chain", "genesis 0000000000000007"}};
+    node_step step{lone.settings, lone.facts, lone.out};
+    resized_chain_check check{step.now};
+    if (check.update(step)) return true;
+    node_reply reply{{ticket::owner::resized_check}};
+    reply.answers.emplace_back(node_id{0, 2}, encode_size_answer({.known = {7, other}}).text());
+    check.on_reply(reply);
+    return check.update(step);
+  };
+  CHECK(serves(0, 0, {}));
+  CHECK_FALSE(serves(0, 0, {1, 3}));
+  CHECK(serves(0, 5, {1, 3}));
+  CHECK_FALSE(serves(2, 5, {1, 3}));
 }
 
 TEST_CASE("a resize that waits ends with the fate of its size", "[node][resize]") {

@@ -41,7 +41,8 @@ void diagnosis::update(const procedure_results& found, node_step& step) {
   step.facts.is_private ? report_private_chain(step) : report_lost_majority(found.bootstrap, step);
   remark_ = remark_of(found, step);
   code_ = code_of(found, step);
-  if (!remark_.empty() && code_ == finding_code::chain_conflict) remark_ += caveat_for_root(step.settings);
+  if (!remark_.empty() && code_ == finding_code::chain_conflict && !step.facts.is_private)
+    remark_ += caveat_for_root(step.settings);
   if (found.bootstrap.waits_for_own_chain() && !found.former_cluster.empty())
     remark_ = explain_former_cluster(found.former_cluster) + remark_;
   report_waiting(found, step);
@@ -93,7 +94,8 @@ void diagnosis::report_conflict(const std::optional<chain_conflict>& conflict, c
   const auto before = std::exchange(conflict_, conflict);
   if (conflict) {
     const bool is_loss = conflict->why == chain_conflict::reason::data_lost;
-    step.log(log_level::error, conflict->explanation + (is_loss ? "" : caveat_for_root(step.settings)));
+    step.log(log_level::error,
+             conflict->explanation + (is_loss || step.facts.is_private ? "" : caveat_for_root(step.settings)));
     step.out.events.emplace_back(*conflict);
     return;
   }

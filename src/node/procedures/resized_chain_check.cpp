@@ -8,13 +8,15 @@ namespace artillery::detail {
 
 namespace {
 
-chain_conflict conflict_with_resized(const node_id& member, std::size_t size, const chain_lives& lives) {
+chain_conflict conflict_with_resized(const node_id& member, std::size_t size, const node_step& step) {
+  const bool is_empty = step.facts.replica.last == 0;
   return {chain_conflict::reason::two_chains,
           {member},
-          "this node has no data and `expect` 1, but " + lives.name_of(member) +
+          (is_empty ? "this node has no data and `expect` 1, but " : "this node began with `expect` 1, but ") +
+              step.lives.name_of(member) +
               " belongs to a resized chain. It refuses calls, since it would answer them without the data of that "
-              "chain. Restart it with `expect` " +
-              std::to_string(std::max<std::size_t>(size, 2)) +
+              "chain. Restart it with " +
+              (is_empty ? "" : "a new directory and ") + "`expect` " + std::to_string(std::max<std::size_t>(size, 2)) +
               " to join, or with 0 as a client (artillery agent --expect). For a chain of its own, use another cluster "
               "name"};
 }
@@ -23,7 +25,8 @@ chain_conflict conflict_with_resized(const node_id& member, std::size_t size, co
 
 bool resized_chain_check::update(node_step& step) {
   if (conflict_) return false;
-  if (has_answer_ || step.facts.replica.last != 0) return true;
+  // A root is written to at once, so it does not show whether the data chains are empty.
+  if (has_answer_ || (step.facts.replica.last != 0 && step.settings.chains == 0)) return true;
   const std::vector<node_id> members = step.lives.of_a_chain();
   if (members.empty())
     return !step.facts.has_seeds || !step.lives.others().empty() ||
@@ -33,7 +36,7 @@ bool resized_chain_check::update(node_step& step) {
   has_asked_ = true;
   has_answer_ = answers->size() > 1;  // one is this node's own
   for (const auto& [who, answer] : *answers) {
-    if (answer.known.size.serial != 0) conflict_ = conflict_with_resized(who, answer.known.size.replicas, step.lives);
+    if (answer.known.size.serial != 0) conflict_ = conflict_with_resized(who, answer.known.size.replicas, step);
   }
   return !conflict_;
 }

@@ -29,6 +29,7 @@ public:
 
   /// Whether the node must use no root for now.
   [[nodiscard]] bool is_leaving() const noexcept { return next_root_ != 0; }
+  void refuse() noexcept { state_.is_refused = true; }
   [[nodiscard]] const root_state& state() const noexcept { return state_; }
 
 private:
