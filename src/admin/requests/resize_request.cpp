@@ -44,7 +44,11 @@ private:
       if (const std::string remark = node().status().chain_remark; error == errc::not_serving && !remark.empty())
         return fail(error, "the size was not changed: " + remark);
       if (error) return fail(error, result.reason);
-      finish({{"ok", true}, {"size", result.size}, {"former_size", result.former_size}});
+      nlohmann::json reply{{"ok", true}, {"size", result.size}, {"former_size", result.former_size}};
+      const health_report health = node().status().health;
+      if (const finding* differs = health.find(finding_code::settings_differ))
+        reply["notice"] = printable(differs->text());
+      finish(std::move(reply));
     }));
   }
 

@@ -49,6 +49,14 @@ void examine_directory(const examined_node& node, const finding_sink& found) {
   if (facts.lacked_log) found.add(finding_code::data_missing, std::string{missing_log_notice});
 }
 
+void examine_expect(const examined_node& node, const finding_sink& found) {
+  if (!node.settings.has_own_chain || node.settings.expect != 1 || node.size <= 1) return;
+  found.add(finding_code::settings_differ,
+            "`expect` is 1, so this node would not rejoin its chain after a start without its directory",
+            "Set it to " + std::to_string(node.size) + " for the next start (artillery agent --expect)");
+  found.all.back().severity = finding_severity::notice;
+}
+
 /// Several clusters may share a link. So nodes of another cluster that only discovery found are mentioned only while
 /// this node waits for others.
 void examine_other_clusters(const examined_node& node, const finding_sink& found) {
@@ -279,6 +287,7 @@ std::vector<finding> examine_node(const examined_node& node) {
   std::ranges::move(examine_replica(own, lookup_in(node.lives)), std::back_inserter(all));
   examine_figures(node, found);
   examine_directory(node, found);
+  examine_expect(node, found);
   examine_membership(node, found);
   if (node.has_chain()) {
     examine_own_writes(node, found);

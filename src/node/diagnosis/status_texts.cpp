@@ -10,7 +10,8 @@ namespace {
 /// The texts describe this node. So they show a finding of another node only if it has an effect here.
 status_field shown_in(const finding& one) noexcept {
   if (one.is_remote && !one.stops_calls() && !one.forbids_stop) return status_field::none;
-  if (one.code == finding_code::data_damaged && one.severity == finding_severity::notice) return status_field::none;
+  const bool is_usually_warning = one.code == finding_code::data_damaged || one.code == finding_code::settings_differ;
+  if (is_usually_warning && one.severity == finding_severity::notice) return status_field::none;
   // `replica_status::alarms` has those of the node's own chain.
   return one.code == finding_code::data_set_aside && one.chain ? status_field::warnings : field_of(one.code);
 }

@@ -67,7 +67,9 @@ json request_resize(const chain_resize_options& options) {
 constexpr const char* settled_text = "all replicas and votes are in place\n";
 
 exit_code run_chain_resize(const chain_resize_options& options) {
-  const json reply = request_resize(options);
+  json reply = request_resize(options);
+  if (reply.contains("notice")) output::print_message(field_text(reply, "notice"));
+  reply.erase("notice");
   const std::string size = field_text(reply, "size");
   const std::string former = field_text(reply, "former_size");
   const std::string text = size == former ? "the size is " + size : "the size changed from " + former + " to " + size;

@@ -168,6 +168,8 @@ void list_problems(output::listing& listing, const json& status) {
     const bool is_in_state = !is_formed(status) && !each.value("remote", false);
     if (field_text(each, "severity") != "notice" && !is_in_state)
       add(field_text(each, "code") == "data_set_aside" ? "alarm" : "warning", field_text(each, "text"));
+    if (field_text(each, "severity") == "notice" && field_text(each, "code") == "settings_differ")
+      add("notice", field_text(each, "text"));
   }
   for (const json& part : {status, status.value("chains", json::object())}) {
     for (const json& warning : part.value("warnings", json::array())) add("warning", warning.get<std::string>());
