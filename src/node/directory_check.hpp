@@ -12,7 +12,7 @@ struct directory_contents {
   bool has_lone_data = false;    ///< that folder has writes
   bool has_data = false;         ///< the folder `chain` has writes, or `root` with many chains
   bool was_in_chain = false;     ///< the folder `register` names a shared chain
-  bool is_marked = false;        ///< the file `private`: the log belongs to no shared chain, unless `register` says so
+  bool is_marked = false;        ///< the file `chain.private`: the log is not shared, unless `register` says so
   bool was_lone = false;         ///< the file `alone`
 };
 

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "artillery/error.hpp"
+#include "artillery/node/directory.hpp"
 #include "catch.hpp"
 #include "net/no_descriptors.hpp"
 #include "support/scratch_directory.hpp"
@@ -33,6 +34,25 @@ struct released_directory {
 };
 
 }  // namespace
+
+TEST_CASE("the migration of a lone node respects the files of its program", "[node][directory]") {
+  const support::scratch_directory scratch;
+  artillery::node_config config;
+  config.directory = scratch.file("a");
+  const std::filesystem::path path = config.directory;
+  std::filesystem::create_directories(path / "private");
+  std::string why;
+  SECTION("a store beside the log keeps its path") {
+    std::filesystem::create_directories(path / "alone/store");
+    for (int start = 0; start < 2; ++start) REQUIRE_FALSE(artillery::upgrade_directory(config, why));
+    CHECK(std::filesystem::equivalent(path / "alone/store", path / "chain/store"));
+  }
+  SECTION("a link to a missing disk begins no empty chain") {
+    std::filesystem::create_directory_symlink("../disk", path / "alone");
+    CHECK(artillery::upgrade_directory(config, why));
+    CHECK_THAT(why, Catch::Contains("Mount its disk"));
+  }
+}
 
 TEST_CASE("a node whose id file was lost in a power failure takes its id from its vote", "[node][directory]") {
   const released_directory at;

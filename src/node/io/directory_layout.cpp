@@ -1,5 +1,7 @@
 #include "node/io/directory_layout.hpp"
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <filesystem>
 
@@ -25,6 +27,39 @@ bool is_folder(const std::string& path) {
 bool is_plain_file(const std::string& path) {
   std::error_code ignored;
   return fs::is_regular_file(path, ignored);
+}
+
+bool is_broken_link(const std::string& path) {
+  std::error_code ignored;
+  return fs::is_symlink(path, ignored) && !fs::exists(path, ignored);
+}
+
+/// Whether `path + name` is a folder, and no link from `directory_editor::move` stands for its move.
+bool is_unmoved_folder(const std::string& path, const std::string& name) {
+  if (!is_folder(path + name)) return false;
+  constexpr std::array new_names{"chain", "engine", "alone", "engine-alone"};
+  std::error_code error;
+  for (fs::directory_iterator each{path, error}; !error && each != fs::directory_iterator{}; each.increment(error)) {
+    std::error_code no_link;
+    if (std::ranges::count(new_names, each->path().stem().string()) != 0 &&
+        fs::read_symlink(each->path(), no_link) == name.substr(1))
+      return false;
+  }
+  return true;
+}
+
+/// Whether the folder of a log has other entries, such as the store of a program that knows their path.
+bool has_foreign_files(const std::string& folder) {
+  constexpr std::array names{"lock", "machine", "reserve", "reserve-inode"};
+  constexpr std::array prefixes{"log-", "damaged-", "aside-", "unconfirmed-"};
+  std::error_code error;
+  for (fs::directory_iterator each{folder, error}; !error && each != fs::directory_iterator{}; each.increment(error)) {
+    const std::string name = each->path().filename();
+    if (std::ranges::count(names, name) == 0 &&
+        std::ranges::none_of(prefixes, [&name](const char* prefix) { return name.starts_with(prefix); }))
+      return true;
+  }
+  return false;
 }
 
 std::string log_folder_of(const node_settings& settings) {
@@ -60,10 +95,13 @@ public:
   void require_unused(const std::string& name) {
     if (!error_ && is_folder(path_ + name)) error_ = net::locked_directory{}.open_to_read(path_ + name);
   }
+  /// A folder of a lone node stays if it is a mount point, or has files of the program. `to` then becomes a link to it.
   void move(const std::string& from, const std::string& to) {
-    if (error_ || !is_folder(path_ + from)) return;
+    if (error_ || !is_unmoved_folder(path_, from)) return;
     ARTILLERY_FAIL_POINT("layout.move", return fail());
+    if (from == "/alone" && has_foreign_files(path_ + from)) return link(from, to);
     error_ = move_directory(path_ + from, path_ + to);
+    if (error_ == std::errc::device_or_resource_busy && from.ends_with("alone")) link(from, to);
   }
   /// A flat name needs no space, and keeps a relative symbolic link valid.
   void set_aside(const std::string& name, const std::string& suffix) {
@@ -89,6 +127,11 @@ public:
   [[nodiscard]] std::error_code error() const noexcept { return error_; }
 
 private:
+  void link(const std::string& folder, const std::string& name) {
+    fs::create_directory_symlink(folder.substr(1), path_ + name, error_);
+    sync(name);
+  }
+
   std::string path_;
   std::error_code error_;
 };
@@ -107,11 +150,12 @@ std::error_code move_directory(const std::string& from, const std::string& to) {
 directory_contents contents_of(const node_directory& directory, const node_settings& settings) {
   const std::string& path = directory.path();
   const replication::stored_vote vote = replication::read_stored_vote(directory.register_path());
+  const bool has_lone_folder = is_unmoved_folder(path, "/alone");
   directory_contents found{
-      .has_lone_folder = is_folder(path + "/alone"),
+      .has_lone_folder = has_lone_folder,
       .was_in_chain = vote.is_founded || (vote.exists && !vote.owner) || directory.joined().genesis != 0,
       .is_marked = is_plain_file(path + private_mark_name),
-      .was_lone = is_plain_file(path + "/alone")};
+      .was_lone = is_plain_file(path + "/alone") || (!has_lone_folder && is_folder(path + "/alone"))};
   const bool is_as_before = found.was_in_chain || found.is_marked == (settings.expect == 1);
   if (is_as_before && settings.stores_objects && !found.has_lone_folder) return found;
   found.has_lone_data = found.has_lone_folder && replication::may_have_writes(path + "/alone");
@@ -121,6 +165,8 @@ directory_contents contents_of(const node_directory& directory, const node_setti
 
 std::error_code arrange_directory(const std::string& path, const node_settings& settings, const directory_plan& plan,
                                   bool moves_engines) {
+  if (plan.is_private && settings.stores_objects && is_broken_link(path + "/alone"))
+    return std::make_error_code(std::errc::no_such_file_or_directory);
   directory_editor edit{path};
   if (plan.adopts_lone_folder || plan.sets_lone_folder_aside) {
     for (const char* each : {"/alone", "/chain", "/register"}) edit.require_unused(each);
@@ -143,16 +189,20 @@ std::error_code arrange_directory(const std::string& path, const node_settings& 
   }
   if (plan.drops_empty_log) edit.set_aside(log_folder_of(settings), ".empty");
   if (plan.unmarks) edit.remove(private_mark_name);
-  if (plan.guards) edit.create("/alone");
+  if (plan.guards && !is_folder(path + "/alone")) edit.create("/alone");
   return edit.error();
 }
 
 std::string explain_unarranged(const std::string& path, std::error_code error) {
+  if (error == std::errc::no_such_file_or_directory && is_broken_link(path + "/alone"))
+    return "directory " + path +
+           ": 'alone' is a symbolic link to a missing folder. Mount its disk, or remove the link to start without its "
+           "data";
   if (error == std::errc::device_or_resource_busy)
     return "directory " + path +
-           " is in use by another process, or its folder 'alone' is a mount point. Stop that process, or mount the "
-           "whole directory";
-  if (error == std::errc::directory_not_empty)
+           " is in use by another process, or a folder that must be set aside is a mount point. Stop that process, "
+           "or mount the whole directory";
+  if (error == std::errc::directory_not_empty || error == std::errc::file_exists)
     return "directory " + path +
            " has the folder 'alone' of an earlier release beside newer data. Move either 'alone' and 'engine-alone', "
            "or 'chain' and 'engine', out of it";
@@ -163,7 +213,7 @@ std::string explain_unarranged(const std::string& path, std::error_code error) {
 std::vector<std::string> unused_logs_in(const std::string& path, const node_settings& settings) {
   std::vector<std::string> found;
   for (const char* each : {"/alone", "/alone.unused", "/chain.unused"}) {
-    if (is_folder(path + each)) found.push_back(path + each);
+    if (is_unmoved_folder(path, each)) found.push_back(path + each);
   }
   if (!settings.stores_objects && is_folder(path + "/chain")) found.push_back(path + "/chain");
   return found;
@@ -174,7 +224,8 @@ std::vector<std::string> unused_logs_in(const std::string& path, const node_sett
 std::error_code artillery::upgrade_directory(const node_config& config, std::string& explanation) {
   using namespace detail;
   explanation.clear();
-  if (config.directory.empty() || config.chains.count != 0 || !is_folder(config.directory + "/alone")) return {};
+  if (config.directory.empty() || config.chains.count != 0) return {};
+  if (!is_unmoved_folder(config.directory, "/alone") && !is_broken_link(config.directory + "/alone")) return {};
   node_directory directory{config.directory, config.id};
   explanation = directory.problem().empty() ? config.validate() : directory.problem();
   if (!explanation.empty()) return errc::invalid_configuration;

@@ -15,7 +15,7 @@
 namespace artillery::detail {
 
 /// An empty file in the directory of a node whose chain is private.
-inline constexpr const char* private_mark_name = "/private";
+inline constexpr const char* private_mark_name = "/chain.private";
 
 /// The content of the file `address`.
 struct stored_address {
@@ -48,8 +48,8 @@ public:
   [[nodiscard]] bool has_damaged_log() const;
   /// Returns true if a node has run here before, and there is no log. Call this before `keep_id`.
   [[nodiscard]] bool lacks_log() const;
-  /// Returns a function that writes the file `joined`, and removes the file `private`. It may run on any thread, and
-  /// after the end of this object.
+  /// Returns a function that writes the file `joined`, and removes the file `chain.private`. It may run on any thread,
+  /// and after the end of this object.
   [[nodiscard]] std::function<std::error_code()> writer_of(const joined_chain& chain) const;
   /// Likewise for the file `address`.
   [[nodiscard]] std::function<std::error_code()> address_writer(const stored_address& last) const;

@@ -19,7 +19,8 @@ replication::disk_problem find_log(const std::string& directory, std::string& lo
     return std::filesystem::exists(in(name), ignored);
   };
   // The folder `alone` is of a release up to 0.3. Later ones have an empty file with that name.
-  if (has("chain") && has("alone/")) {
+  if (std::error_code ignored;
+      has("chain") && has("alone/") && !std::filesystem::equivalent(in("chain"), in("alone"), ignored)) {
     return {errc::invalid_argument, "the directory " + directory + " has two logs; nothing was changed. Name " +
                                         in("chain") + " for the data of the chain with other nodes, or " + in("alone") +
                                         " for the data that this node had alone (--expect 1)"};
@@ -44,6 +45,20 @@ replication::disk_problem find_log(const std::string& directory, std::string& lo
               "backup"};
 }
 
+/// Scripts for releases up to 0.3 name the folder `alone`, whose log has moved since.
+std::string after_migration(const std::string& directory) {
+  const std::filesystem::path named = (std::filesystem::path{directory} / "").parent_path();
+  if (named.filename() != "alone") return directory;
+  std::error_code ignored;
+  for (const char* each : {"alone.unused", "chain"}) {
+    const std::filesystem::path moved = named.parent_path() / each;
+    if (std::filesystem::is_directory(moved, ignored) &&
+        (std::filesystem::is_regular_file(named, ignored) || std::filesystem::equivalent(named, moved, ignored)))
+      return moved.string();
+  }
+  return directory;
+}
+
 bool is_inside(const std::string& path, const std::string& directory) {
   std::error_code error;
   const std::filesystem::path outer = std::filesystem::canonical(directory, error);
@@ -59,10 +74,10 @@ std::string cannot_write_backup(const std::string& path, std::error_code error) 
   return "cannot write " + path + ": " + why + ". Name another file";
 }
 
-directory_backup back_up_to_sink(const std::string& directory,
-                                 const std::function<std::error_code(const bytes& piece)>& to,
+directory_backup back_up_to_sink(const std::string& named, const std::function<std::error_code(const bytes& piece)>& to,
                                  const replication::backup_progress& on_progress,
                                  const replication::outside_data& outside) {
+  const std::string directory = after_migration(named);
   net::locked_directory lock;
   std::string log;
   replication::stored_backup made{replication::lock_for_backup(directory, lock)};
@@ -75,7 +90,7 @@ directory_backup back_up_to_file(const std::string& directory, const std::string
                                  const replication::backup_progress& on_progress,
                                  const replication::outside_data& outside) {
   directory_backup result;
-  if (is_inside(path, directory)) {
+  if (is_inside(path, after_migration(directory))) {
     result.error = errc::invalid_argument;
     result.explanation =
         "the file " + path + " would be in the directory " + directory + "; nothing was changed. Name a file elsewhere";

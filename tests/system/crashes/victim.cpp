@@ -171,7 +171,7 @@ struct lone_directory {
 constexpr std::array<lone_directory, 4> lone_directories{
     {{"/grows", 3, true, false}, {"/empty", 3, false, false}, {"/both-1", 1, true, true}, {"/both-3", 3, true, true}}};
 
-/// A file named `origin` in both folders shows where they came from.
+/// A file named `origin` in both folders shows where they came from. A log with an unknown file would not move.
 void write_log_and_engine(const std::string& log_path, const std::string& engine, const char* origin, bool has_writes) {
   for (const std::string& each : {log_path, engine}) {
     require_done(net::make_directories(each), each);
@@ -188,7 +188,7 @@ void write_log_and_engine(const std::string& log_path, const std::string& engine
 }
 
 void write_lone_directory(const std::string& path, const lone_directory& kind) {
-  write_log_and_engine(path + "/alone", path + "/engine-alone", "/of-lone", kind.has_writes);
+  write_log_and_engine(path + "/alone", path + "/engine-alone", "/aside-of-lone", kind.has_writes);
   if (!kind.has_chain) return;
   write_log_and_engine(path + "/chain", path + "/engine", "/of-chain", true);
   require_done(net::make_directories(path + "/register"), path);
@@ -209,16 +209,16 @@ void migrate_lone_directory(const std::string& path, const lone_directory& kind)
 
   const auto has = [&path](const std::string& name) { return std::filesystem::exists(path + name); };
   const bool is_private = kind.has_writes && (!kind.has_chain || kind.expect == 1);
-  require(plan.objection.empty() && plan.is_private == is_private && has("/private") == is_private,
+  require(plan.objection.empty() && plan.is_private == is_private && has("/chain.private") == is_private,
           path + ": wrong chain");
   require(has("/register") == (kind.has_chain && !is_private), path + ": wrong vote");
   if (!kind.has_writes) return require(!has("/chain"), path + ": the empty log is still there");
-  const std::string origin = is_private ? "/of-lone" : "/of-chain";
+  const std::string origin = is_private ? "/aside-of-lone" : "/of-chain";
   require(has("/chain" + origin) && has("/engine" + origin) && replication::may_have_writes(path + "/chain"),
           path + ": wrong data");
   require(!is_private || std::filesystem::is_regular_file(path + "/alone"), path + ": 0.3 would start");
   const bool keeps_other = is_private ? has("/chain.unused/of-chain") && has("/engine.unused/of-chain")
-                                      : has("/alone.unused/of-lone") && has("/engine-alone.unused/of-lone");
+                                      : has("/alone.unused/aside-of-lone") && has("/engine-alone.unused/aside-of-lone");
   require(keeps_other == kind.has_chain, path + ": the other data is lost");
 }
 

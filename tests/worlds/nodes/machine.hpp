@@ -35,7 +35,7 @@ struct simulated_directory {
   std::uint64_t genesis = 0;                     ///< the file `register/joined`
   detail::size_record size;                      ///< the file `register/size`
   std::shared_ptr<replica_disk> log;             ///< the folder `chain`; null: there is none
-  bool is_marked = false;                        ///< the file `private`
+  bool is_marked = false;                        ///< the file `chain.private`
   bool has_backup = false;                       ///< `log` is still the folder `restored`
   bool has_damaged_log = false;                  ///< a folder `chain/damaged-…`
   log_directory entries;                         ///< of the replicated log and its state machine

@@ -33,7 +33,10 @@ bool path_exists(const std::string& path) {
 /// Returns the folder of an engine that belongs to a log of this agent. Empty if there is none.
 std::string engine_in_directory(const agent_options& options) {
   if (!options.has_table()) {
-    const bool awaits_upgrade = path_exists(options.directory + "/alone/") &&
+    std::error_code ignored;
+    const bool is_linked =
+        std::filesystem::equivalent(options.directory + "/alone", options.directory + "/chain", ignored);
+    const bool awaits_upgrade = !is_linked && path_exists(options.directory + "/alone/") &&
                                 (options.expect == 1 || !path_exists(options.directory + "/chain"));
     const std::string path = options.directory + (awaits_upgrade ? "/engine-alone" : "/engine");
     return path_exists(path) ? path : std::string{};
