@@ -159,10 +159,10 @@ TEST_CASE("a node gets only as many replicas as its disk holds", "[chains][place
   ideal_fleet fleet{8, 3};
   const std::vector<node_id> all = add_nodes(fleet, 3);
   require_rest(fleet);
-  for (const node_id& each : all) {
-    for (std::size_t chain = 0; chain < 8; ++chain)
-      fleet.change_row(each, [&](auto& row) { row.data_bytes[chain] = size; });
-  }
+  const auto report_sizes = [](auto& row) {
+    for (std::size_t chain = 0; chain < 8; ++chain) row.data_bytes[chain] = size;
+  };
+  for (const node_id& each : all) fleet.change_row(each, report_sizes);
   const node_id small = fleet.add();
   fleet.tick();
   fleet.change_row(small, [](auto& row) { row.free_bytes = 7 * size / 2; });
@@ -170,6 +170,8 @@ TEST_CASE("a node gets only as many replicas as its disk holds", "[chains][place
   CHECK(fleet.replicas_at(small) == 2);
 
   const node_id large = fleet.add();
+  fleet.tick();
+  fleet.change_row(large, report_sizes);
   fleet.set_present(all[0], false);
   REQUIRE(fleet.settle());
   CHECK(fleet.replicas_at(small) == 2);

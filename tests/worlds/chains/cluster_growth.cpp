@@ -123,6 +123,11 @@ void cluster_growth::cut_off_planner() {
   if (copies == 3) lose(other);
   if (copies == 4) await([&] { return call(other, chains::operator_calls::kind::resize, copies).text; });
   await([&] { return wrong_copies(copies); });
+  await([&] {
+    return planner.process->health().find(finding_code::table_unavailable) != nullptr
+               ? ""
+               : "no finding shows that a node is cut off from the table";
+  });
   site_.table.refuse({});
 }
 
