@@ -140,8 +140,8 @@ std::vector<node_id> placement::emptiest(std::size_t count) const {
 
 std::optional<planned_move> placement::next_move() const {
   auto next = drop_copies();
-  if (next) return next;
-  if (is_frozen()) return cancel_move();
+  if (!next) next = cancel_move();
+  if (next || is_frozen()) return next;
   next = abandon_move();
   if (!next) next = add_copy();
   if (!next) next = replace_node();
@@ -179,7 +179,8 @@ std::optional<planned_move> placement::drop_copies() const {
   return std::nullopt;
 }
 
-/// A move to an absent node cannot end while placement is frozen. Keeping the former replica copies nothing.
+/// A replica that was moving away takes the place of an absent node at once. That copies nothing. Otherwise the absent
+/// node would still count at the next failure, and could freeze placement.
 std::optional<planned_move> placement::cancel_move() const {
   for (const auto& [chain, load] : chains_) {
     for (const node_id& each : load.nodes) {
