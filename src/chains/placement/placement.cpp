@@ -168,8 +168,7 @@ std::optional<planned_move> placement::drop_copies() const {
     std::vector<node_id> nodes = load.nodes;
     const auto surplus_rank = [&](const node_id& each) {
       const node_load& node = nodes_.at(each);
-      const bool is_durable = node.row != nullptr && node.row->free_bytes;
-      return std::tuple{!node.is_present,        !serves(each),      !is_durable,
+      return std::tuple{!node.is_present,        !serves(each),      !node.has_disk(),
                         node.is_draining,        node.fitness,       !has_space(node, chain),
                         in_zone_of(each, nodes), node.chains.size(), each != nodes.front()};
     };
@@ -258,8 +257,7 @@ std::optional<planned_move> placement::relieve_node() const {
       const auto to = best_partner(chain, others, id);
       // With two copies, the writes wait for this replica, which is worse than a shared zone.
       if (to && serves && others.size() > 1 && in_zone_of(*to, others) > in_zone_of(id, others)) continue;
-      const node_row* const target = to ? nodes_.at(*to).row : nullptr;
-      const bool gains_space = target != nullptr && target->free_bytes && !has_space(node, chain);
+      const bool gains_space = to && nodes_.at(*to).has_disk() && !has_space(node, chain);
       if (to && is_fit(*to, chain) && (gains_space || std::ranges::any_of(view.replicas, is_sound))) {
         if (auto next = move(chain, id, *to)) return next;
       } else if (auto next = serves ? std::nullopt : keep_replica(chain, id)) {
@@ -376,9 +374,15 @@ bool placement::is_fit(const node_id& node, std::size_t chain) const {
   return nodes_.at(node).fitness == host_fitness::fit && has_space(nodes_.at(node), chain);
 }
 
-/// Also counts the data that the node has yet to receive or to report.
+/// Also counts the data that the node has yet to receive or to report. The only copy of a durable chain needs a disk.
 bool placement::has_space(const node_load& node, std::size_t chain) const {
-  if (node.row == nullptr || !node.row->free_bytes) return true;
+  if (!node.has_disk()) {
+    const auto is_durable = [this](const replication::member& each) {
+      const auto holder = nodes_.find(each.id.node);
+      return holder != nodes_.end() && holder->second.has_disk();
+    };
+    return table_.cluster.copies > 1 || std::ranges::none_of(table_.view_of(chain).replicas, is_durable);
+  }
   const auto size_of = [this](std::size_t each) { return each < data_bytes_.size() ? data_bytes_[each] : 0; };
   std::uint64_t needed = space_for(size_of(chain));
   for (const std::size_t each : node.chains)

@@ -52,6 +52,7 @@ private:
     const node_row* row = nullptr;
 
     [[nodiscard]] bool has_stalled(std::size_t chain) const { return row != nullptr && row->stalls.contains(chain); }
+    [[nodiscard]] bool has_disk() const noexcept { return row != nullptr && row->free_bytes; }
     [[nodiscard]] bool has_room() const noexcept;
     [[nodiscard]] bool is_busy() const noexcept;
   };
