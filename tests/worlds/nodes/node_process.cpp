@@ -60,7 +60,9 @@ void node_process::set_chains_tag(std::string rest) {
 }
 
 node_status node_process::status() const {
-  return detail::status_of(settings_, core_.report(), modules_.facts());
+  detail::node_facts known = modules_.facts();
+  if (chains_ != nullptr) known.drained = chains_->drained();
+  return detail::status_of(settings_, core_.report(), known);
 }
 
 replication::view node_process::newest_view() const {
