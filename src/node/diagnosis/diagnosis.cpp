@@ -32,6 +32,21 @@ chain_state state_of(const procedure_results& found) noexcept {
   return said == chain_state::formed ? chain_state::confirming : said;
 }
 
+/// Returns the newest view, with the voters on which it depends. No replica learns of a hand-over until a majority of
+/// the next voters answers, so only the vote here may name them.
+replication::view with_deciding_voters(const node_step& step) {
+  replication::view chain = step.newest_view();
+  const replication::quorum_status& vote = step.facts.votes;
+  if (vote.epoch != chain.epoch + 1 || !has_majority(chain, step.lives)) return chain;
+  std::erase_if(chain.voters, [&](const auto& each) { return std::ranges::count(vote.voters, each.id.node) == 0; });
+  for (const node_id& each : vote.voters) {
+    if (lists_node(chain.voters, each)) continue;
+    const auto lost = std::ranges::find(vote.lost, each, &replication::replica_id::node);
+    chain.voters.push_back({lost == vote.lost.end() ? replication::replica_id{each, 0} : *lost, {}});
+  }
+  return chain;
+}
+
 }  // namespace
 
 void diagnosis::update(const procedure_results& found, node_step& step) {
@@ -115,7 +130,7 @@ void diagnosis::report_other_expectations(const chain_bootstrap& bootstrap, node
 
 /// Logs that the majority of the voters is missing. Otherwise users would only see that their calls time out.
 void diagnosis::report_lost_majority(const chain_bootstrap& bootstrap, node_step& step) {
-  const replication::view& chain = step.newest_view();
+  const replication::view chain = with_deciding_voters(step);
   // After a restart of all nodes, membership does not know the nodes that were lost before.
   if (!started_at_) started_at_ = step.now;
   const bool counts_unseen = step.has_reached(*started_at_ + wait_logged_after);
