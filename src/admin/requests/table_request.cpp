@@ -26,7 +26,7 @@ using nlohmann::json;
 json refusal_without_table() {
   return control::error_reply("invalid_configuration",
                               "this agent has one chain with its own voters (no --chains or --authority). "
-                              "`artillery chain --help` shows how to remove, replace or restart its replicas");
+                              "To retire a node, run `artillery chain replace OLD NEW` or `artillery chain resize N`");
 }
 
 /// The members, and the nodes of the table that membership has forgotten. An agent that has lost its directory returns

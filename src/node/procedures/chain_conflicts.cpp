@@ -123,6 +123,7 @@ std::optional<chain_conflict> find_chain_conflict(const replica_table& table, co
   }
   explanation +=
       ", and each has data of its own: either their nodes could not reach each other when the chains were founded, or "
+      "each began as a lone node, or "
       "one chain was forced as a replacement of the other, and nodes of the old one still run; keep the chain whose "
       "data you need, stop the nodes of the other one, and start them again with no directory or an empty one. "
       "To keep their data, first run `artillery backup FILE --dir DIRECTORY`";

@@ -99,8 +99,8 @@ void resize_procedure::check(open_call& one, node_step& step) {
   const std::vector<node_id> others = step.lives.others();
   const auto answers = one.census.poll(others, {ticket::owner::resize, one.asked.call}, step);
   if (!answers) return;
-  if (std::string text = explain_unconfirmed(*answers, step); !text.empty()) {
-    one.result.reason = std::move(text);
+  if (const std::string text = explain_unconfirmed(*answers, step); !text.empty()) {
+    one.result.reason = "the size is unchanged: the time ran out while " + text + ". See the status, and retry";
     return;
   }
   const resize_verdict verdict = judge_resize(one.asked, *answers, step);
