@@ -36,10 +36,10 @@ resize_refusal check_resize(std::size_t copies, const settings& own, const table
   }
   const std::size_t needed = nodes_needed(own.count, copies);
   if (available >= needed || copies == table.cluster.copies) return {};
-  return {errc::invalid_argument, "too few nodes: " + std::to_string(own.count) + " chains with " +
-                                      std::to_string(copies) + " copies need " + std::to_string(needed) + ", and " +
-                                      std::to_string(available) +
-                                      " are present and not drained. Start more nodes first"};
+  return {errc::invalid_argument,
+          "too few nodes: " + std::to_string(own.count) + " chains with " + std::to_string(copies) + " copies need " +
+              std::to_string(needed) + ", and " + std::to_string(available) +
+              " are present and not drained. Start more nodes first, with the same `chains` and `expect` 2 or more"};
 }
 
 }  // namespace artillery::chains

@@ -115,6 +115,19 @@ TEST_CASE("a wait does not end while another replica knows a later size", "[node
   CHECK(head.out.results.empty());
 }
 
+TEST_CASE("a wait does not end while a failed node still has a vote", "[node][resize]") {
+  resizing_head head{3};
+  head.add_member();
+  head.view().replicas.back().id = {{0, 4}, 4};
+  head.silent = {3};
+  head.resizing.begin_wait(7, 10s);
+  head.round();
+  CHECK(head.out.results.empty());
+  head.view().voters = head.view().replicas;
+  head.round();
+  check_resize_ends(head, {}, "");
+}
+
 TEST_CASE("a shrink spreads the zones, moves the votes first, and happens once", "[node][resize]") {
   resizing_head head{4, {1, 2, false, resizing_head::ids({2})}};
   head.facts.members[3].tags = {{"zone", "other"}};

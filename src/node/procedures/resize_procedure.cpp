@@ -32,6 +32,19 @@ std::string explain_unsettled(const size_answers& answers, const node_step& step
   return text;
 }
 
+/// Names a voter that does not work. A spare takes over its replica long before its vote.
+std::string explain_missing_vote(const size_answers& answers, const node_step& step) {
+  for (const replication::member& each : step.newest_view().voters) {
+    const bool has_answered = answers.contains(each.id.node);
+    if (has_answered && !step.lives.has_lost_vote(each)) continue;
+    return "the voter " + step.lives.name_of(each.id.node) +
+           (has_answered ? " has lost its vote" : " does not answer") + ": " +
+           (step.settings.replace_voters ? "wait for `replace_after`, or " : "") +
+           "run `artillery chain replace OLD NEW`";
+  }
+  return {};
+}
+
 /// Returns where to resize if this node waits beside a private chain, which it cannot use. Otherwise the text is empty.
 std::string refer_to_lone_node(const node_step& step) {
   if (!step.settings.has_replica() || step.facts.is_private || step.genesis != 0) return {};
@@ -135,11 +148,12 @@ void resize_procedure::wait(open_call& one, node_step& step) {
   if (one.next.serial != 0 && step.known_size.serial > one.next.serial)
     return end(one, errc::busy, "a later resize to " + std::to_string(step.size()) + " has replaced this one", step);
   if (mutant(node_mutation::settles_unasked) && describe_pending(step).empty()) return end(one, {}, {}, step);
-  std::vector<node_id> replicas;
-  for (const replication::member& each : step.newest_view().replicas) replicas.push_back(each.id.node);
-  const auto answers = one.census.poll(std::move(replicas), {ticket::owner::resize, one.asked.call}, step);
+  const auto answers =
+      one.census.poll(nodes_in_view(step.newest_view()), {ticket::owner::resize, one.asked.call}, step);
   if (!answers || step.known_size.serial < one.next.serial) return;
   one.result.reason = explain_unsettled(*answers, step);
+  // A resize chooses working voters itself, and does not wait for the replacement of one that fails later.
+  if (one.result.reason.empty() && one.next.serial == 0) one.result.reason = explain_missing_vote(*answers, step);
   if (!one.result.reason.empty()) return;
   if (one.next.serial != 0 && step.size() != one.next.replicas)
     return end(one, errc::outcome_unknown, "the chain began again before it had shrunk: retry", step);

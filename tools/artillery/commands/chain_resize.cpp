@@ -109,7 +109,7 @@ Examples:
   resize
       ->add_option("--keep", options->keep,
                    "A node that must be a replica afterwards (with many chains: of the root); may be given several "
-                   "times. By default, a shrinking chain keeps this agent")
+                   "times. By default, a shrinking chain keeps this agent if it is a replica")
       ->type_name("NAME|ID")
       ->allow_extra_args(false);
   add_parsed_option(*resize, "--root", options->root, parse, range,
