@@ -34,6 +34,7 @@ public:
               std::vector<key_mismatch> mismatches = {}, std::vector<replication::replica_id> lost_votes = {});
 
   [[nodiscard]] const node_id& own() const noexcept { return own_.node; }
+  [[nodiscard]] bool has_own_replica() const noexcept { return own_.incarnation != 0; }
   [[nodiscard]] bool is_own(const node_id& who) const noexcept { return who == own_.node; }
   [[nodiscard]] replica_fate fate_of(const replication::replica_id& who) const noexcept;
   /// Returns true if the node is a member and not suspected.

@@ -105,7 +105,9 @@ std::string explain_lost_majority(const replication::view& chain, const chain_li
   const std::vector<node_id> gone = gone_of(needed_nodes(chain), lives, counts_unseen);
   if (gone.empty() || needed_nodes(chain).size() - gone.size() > needed_nodes(chain).size() / 2) return {};
   const std::string unanswered = unanswered_without_majority(chain, lives);
-  if (has_one_node(chain) && !lives.is_present(gone.front()) && explain_refusals(chain, lives).empty())
+  // A spare of a shrunk chain needs the advice below, in case that node is lost.
+  if (!lives.has_own_replica() && has_one_node(chain) && !lives.is_present(gone.front()) &&
+      explain_refusals(chain, lives).empty())
     return "the only node with the data, " + lives.names_of(gone) +
            ", is not available: start it again, or check the network";
   if (const std::string refusals = explain_refusals(chain, lives); !refusals.empty())

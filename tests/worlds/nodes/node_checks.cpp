@@ -32,6 +32,19 @@ std::string text_of_call(const answered_call& call) {
          " (version " + text_of_version(call.version) + ", epoch " + std::to_string(call.epoch) + ")";
 }
 
+/// Whether a voter has accepted a view of this epoch whose voters have no majority left.
+bool hands_over_to_lost_voters(const std::vector<machine>& machines, std::uint64_t epoch) {
+  const auto is_kept = [&](const replication::member& voter) {
+    return std::ranges::any_of(
+        machines, [&](const machine& at) { return at.directory.vote && at.directory.vote->self == voter.id; });
+  };
+  return std::ranges::any_of(machines, [&](const machine& at) {
+    const auto& vote = at.directory.vote;
+    return vote && vote->value.epoch == epoch &&
+           std::cmp_less_equal(2 * std::ranges::count_if(vote->value.voters, is_kept), vote->value.voters.size());
+  });
+}
+
 }  // namespace
 
 void node_checks::fail(const std::string& what) {
@@ -143,6 +156,7 @@ bool node_checks::must_return_by_itself() const {
         has_copy || (folder.log != nullptr && !folder.lacks_writes && std::ranges::any_of(view.replicas, is_here));
   }
   const bool is_on_disks = view.storage == replication::storage_mode::disk;
+  if (!chain_ && hands_over_to_lost_voters(machines_, view.epoch + 1)) return false;
   return is_on_disks && has_copy && (chain_ || 2 * votes > view.voters.size()) && !is_rolled_back(view.epoch);
 }
 
