@@ -22,7 +22,8 @@ BUSY_SECONDS = 7  # a chain stays busy for five seconds after its writes
 def start_ms(agent: Agent) -> float:
     began = time.monotonic()
     agent.launch("--bind", "127.0.0.1:7946", "--redis", ADDRESS[0], "--no-discovery")
-    wait_until("a write succeeds", lambda: agent.ask("put", b"v", key="k")["ok"], interval=0.0005, ignoring=(OSError,))
+    wait_until("a write succeeds", lambda: bool(agent.ask("put", b"v", key="k")["ok"]), interval=0.0005,
+               ignoring=(OSError,))
     return 1000 * (time.monotonic() - began)
 
 

@@ -427,15 +427,17 @@ public:
   /// Sets the number of replicas and voters of the chain, from 1 to `node_config::expect_max`. With many chains, it
   /// sets the number of copies of each. The chain stores its size, which overrides `node_config::expect` from then on.
   /// Reads and writes continue. Start new nodes before you grow. After a shrink, the dropped nodes are spares: stop
-  /// them only when the chain has settled. Any node accepts the call. It is idempotent, and replaces an unfinished
-  /// resize. Completes: when the size is stored; with `resize_options::wait`, when the chain has settled. Signature:
-  /// void(std::error_code, resize_result). `resize_result::reason` explains each error. Errors, after which nothing has
-  /// changed: errc::invalid_argument (the size is out of range, below `replicas_min` or above the available nodes, or
-  /// an option is invalid); errc::unknown_member (a node to keep is not available); errc::last_copy (no node to keep
-  /// has a disk); errc::unsupported_version (a node of the chain runs an older release); errc::not_serving (no chain
-  /// answered in time). Other errors: errc::busy (another resize came first, or has replaced this one); errc::timed_out
-  /// (the resize continues); errc::outcome_unknown (retry the call); errc::not_running. Cancellation: all types.
-  /// Cancellation ends only the wait: the size may still be stored.
+  /// them only when the chain has settled. Any node that uses the chain accepts the call. It is idempotent, and
+  /// replaces an unfinished resize.
+  /// Completes: when the size is stored; with `resize_options::wait`, when the chain has settled.
+  /// Signature: void(std::error_code, resize_result). `resize_result::reason` explains each error.
+  /// Errors, after which nothing has changed: errc::invalid_argument (the size is out of range, below `replicas_min` or
+  /// above the available nodes, or an option is invalid); errc::unknown_member (a node to keep is not available);
+  /// errc::last_copy (no node to keep has a disk); errc::unsupported_version (a node of the chain runs an older
+  /// release); errc::not_serving (no chain answered in time).
+  /// Other errors: errc::busy (another resize came first, or has replaced this one); errc::timed_out (the resize
+  /// continues); errc::outcome_unknown (retry the call); errc::not_running.
+  /// Cancellation: all types. Cancellation ends only the wait: the size may still be stored.
   template <class Token>
   auto async_resize(std::size_t size, const resize_options& how, Token&& token) {
     return initiate<detail::resize_signature, start_resize>(std::forward<Token>(token), size, how);
@@ -446,8 +448,9 @@ public:
     return async_resize(size, resize_options{}, std::forward<Token>(token));
   }
 
-  /// Waits until the replicas and the voters match the chain's size, and no replica moves. The result reflects every
-  /// resize and drain that completed before the call, at any node. `duration::max()` means no time limit.
+  /// Waits until the replicas and the voters match the chain's size, each voter answers, and no replica moves.
+  /// The result reflects every resize and drain that completed before the call, at any node.
+  /// `duration::max()` means no time limit.
   /// Signature: void(std::error_code, std::string). After errc::timed_out, the text says what is still pending.
   /// Errors: errc::timed_out, errc::invalid_argument (`timeout` is not above 0), errc::would_overflow (64 calls wait),
   /// errc::not_running. At a node that is starting, this call and `async_resize` count their time from `node_started`.

@@ -117,8 +117,8 @@ struct node_config {
   /// directory. The directory is created if it does not exist. If the path is empty (default), the node uses a
   /// temporary directory, which is deleted with the node.
   ///
-  /// A node that restarts without its stored vote can never vote again. Without `directory`, a chain of three nodes
-  /// therefore survives the end of only one of its founding nodes, and a chain of five nodes the end of only two.
+  /// A node that restarts without its stored vote counts as a failed voter until the chain has replaced that vote. So
+  /// without `directory`, restart one node at a time, and call `node::async_wait_settled` after each.
   std::string directory;
   /// Whether the chain's objects are written to `directory`, if that is set (default: true). A chain whose nodes all do
   /// so acknowledges only writes that are on their disks, and has them again after a restart of all nodes. With false,
@@ -193,7 +193,7 @@ struct node_config {
   /// usually answers from its own memory. With `none`, a majority of the voters confirms each batch of strong reads.
   /// Choose `none` if clocks can stand still while other machines continue, as in a virtual machine that is paused. The
   /// option must be the same at all nodes that form the chain, and cannot change later. It has no effect if `expect` is
-  /// 0 or 1.
+  /// 0. At a lone node, it applies from the first resize on.
   replication::lease_mode leases = replication::lease_mode::timed;
 
   /// Maximum number of bytes of all keys and values in the chain (0: no limit). See
@@ -266,8 +266,9 @@ struct node_config {
   /// With 0 (default), it is 10 minutes. Set it alike at all nodes. A key rotation checks only listed
   /// members, so choose a time above the longest downtime that you expect.
   duration forget_after{};
-  /// A voter that is absent, or has lost its vote, for this long is replaced by a replica that does not vote yet. From
-  /// 0 to one year. Set it alike at all nodes, and with many chains like `chains::config::replace_after`.
+  /// A voter that is absent, has lost its vote, or cannot write it for this long is replaced by a replica that does
+  /// not vote yet. From 0 to one year. Set it alike at all nodes, and with many chains like
+  /// `chains::config::replace_after`.
   duration replace_after = std::chrono::minutes{10};
   /// With false, no voter is replaced because of its absence or its zone. Votes still follow a resize, a drain and a
   /// removal. Set it alike at all nodes.
@@ -421,7 +422,7 @@ private:
 struct resize_options {
   /// Time limit of the call, including `wait` (default: one minute). It must be above 0. `duration::max()`: no limit.
   duration timeout = std::chrono::minutes{1};
-  /// If true, the call also waits as `node::async_wait_settled` does.
+  /// If true, the call also waits until the replicas and the voters match the size.
   bool wait = false;
   /// Nodes that must be replicas afterwards. By default, a shrinking chain keeps the node that was asked, if that is a
   /// sound replica.
