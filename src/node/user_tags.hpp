@@ -16,9 +16,17 @@ struct tags_problem {
   std::string text;
 };
 
-/// Bytes that a node with many chains always has, for its zone. The longest possible tags of a root of five would leave
-/// none. But they are that long only during the bootstrap, with a long IPv6 address and many keys.
-inline constexpr std::size_t zone_tag_room = 32;
+/// Returns the bytes that are left for the user's tags.
+[[nodiscard]] inline std::size_t user_tags_size_max(const node_config& config) noexcept {
+  constexpr std::size_t zone_tag_size = 32;
+  constexpr std::size_t own_tags_size_min = 112;
+  const std::size_t room = node_config::tags_size_max(config.expect, config.keys != nullptr);
+  if (config.chains.count == 0) return room;
+  // The longest possible tags of a root of five with keys would leave nothing. They are usually much shorter, and 0.3
+  // ran with all tags that fitted. So such a node accepts these, and reports it if its own tags do not fit.
+  if (room < root_tags_size_max) return membership::tags_size_max - own_tags_size_min;
+  return std::max(room - root_tags_size_max, zone_tag_size);
+}
 
 /// Checks that the user's tags leave the keys and the space that a node with this configuration needs.
 [[nodiscard]] inline tags_problem check_user_tags(const membership::tag_map& tags, const node_config& config) {
@@ -29,8 +37,7 @@ inline constexpr std::size_t zone_tag_room = 32;
       return {errc::invalid_argument, "tags: the key \"" + key + "\" is reserved; choose another one"};
   }
   const std::size_t size = membership::size_of(tags);
-  const std::size_t room = node_config::tags_size_max(config.expect, config.keys != nullptr);
-  const std::size_t most = has_many ? std::max(room, root_tags_size_max + zone_tag_room) - root_tags_size_max : room;
+  const std::size_t most = user_tags_size_max(config);
   if (size <= most) return {};
   return {errc::too_large, "size of all tags is " + std::to_string(size) + "; 0 to " + std::to_string(most) +
                                " are allowed (bytes of keys and values, and two for each tag)"};
