@@ -36,3 +36,28 @@ TEST_CASE("a copy may be deleted only when each holder has just answered that it
   check.on_answers(last_call(), {{head, serves}, {tail, serves}});
   CHECK(check.poll(1, view, at));
 }
+
+TEST_CASE("after a shrink to one copy, only new files at the holder allow a deletion", "[chains][resize]") {
+  const artillery::chains::cluster_row shrunk{.copies = 1, .resized_at = 1};
+  const artillery::chains::cluster_row grown{.copies = 2, .resized_at = 2};
+  const artillery::replication::replica_id holder{{1, 2}, 1};
+  artillery::replication::replica_status here;
+  here.view.replicas = {{holder, {}}};
+  artillery::chains::fresh_copy_check check;
+  CHECK(check.allows_deletion(here.view, shrunk));  // a chain in memory has no files
+
+  here.view.storage = artillery::replication::storage_mode::disk;
+  CHECK_FALSE(check.allows_deletion(here.view, shrunk));
+  CHECK(check.allows_deletion(here.view, grown));
+
+  here.learners = {{.id = holder, .has_checkpoint = true}};
+  check.observe(here, shrunk);
+  CHECK_FALSE(check.allows_deletion(here.view, shrunk));
+
+  here.learners.front().objects_sent = 1;
+  check.observe(here, shrunk);
+  CHECK(check.allows_deletion(here.view, shrunk));
+
+  check.observe(here, grown);
+  CHECK_FALSE(check.allows_deletion(here.view, shrunk));
+}

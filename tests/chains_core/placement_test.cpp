@@ -145,6 +145,16 @@ TEST_CASE("balancing does not move the only copy from a disk into memory", "[cha
   CHECK(fleet.replicas_at(durable) == 4);
 }
 
+TEST_CASE("balancing does not move the last durable copy of several into memory", "[chains][placement]") {
+  ideal_fleet fleet{4, 2};
+  const node_id durable = add_nodes(fleet, 2).front();
+  require_rest(fleet);
+  fleet.change_row(durable, [](auto& row) { row.free_bytes = 1U << 30U; });
+  add_nodes(fleet, 2);
+  REQUIRE(fleet.settle());
+  CHECK(fleet.replicas_at(durable) == 4);
+}
+
 TEST_CASE("a resize is refused for too few nodes, for replicas_min, and for an older release", "[chains][resize]") {
   ideal_fleet fleet{4, 3};
   const std::vector<node_id> all = add_nodes(fleet, 4);

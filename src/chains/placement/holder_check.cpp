@@ -33,4 +33,16 @@ void holder_check::on_answers(call_id call, const std::vector<membership::answer
   if (call == call_) answers_ = answers;
 }
 
+void fresh_copy_check::observe(const replication::replica_status& here, const cluster_row& cluster) {
+  if (cluster.copies != 1 || (receiver_ && !lists(here.view, receiver_->node))) return receiver_.reset();
+  for (const replication::learner_status& each : here.learners) {
+    if (each.objects_sent != 0) receiver_ = each.id;
+  }
+}
+
+bool fresh_copy_check::allows_deletion(const replication::view& view, const cluster_row& cluster) const {
+  if (cluster.copies != 1 || cluster.resized_at == 0 || view.storage == replication::storage_mode::memory) return true;
+  return view.replicas.size() == 1 && view.replicas.front().id == receiver_;
+}
+
 }  // namespace artillery::chains

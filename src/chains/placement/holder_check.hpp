@@ -1,10 +1,12 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <vector>
 
 #include "artillery/membership/types.hpp"
 #include "chains/step.hpp"
+#include "chains/table/rows.hpp"
 
 namespace artillery::chains {
 
@@ -21,6 +23,18 @@ private:
   call_id call_ = 0;
   time_point asks_at_ = time_point::min();
   std::vector<membership::answer> answers_;
+};
+
+/// M3: a replica can serve although its files are damaged. After a shrink to one copy, no other replica can repair
+/// them. So a node keeps its dropped copy, unless it has seen that the only holder wrote new files.
+class fresh_copy_check {
+public:
+  /// Notes the learner to which this node sends a snapshot. A learner that needs only records keeps its old files.
+  void observe(const replication::replica_status& here, const cluster_row& cluster);
+  [[nodiscard]] bool allows_deletion(const replication::view& view, const cluster_row& cluster) const;
+
+private:
+  std::optional<replication::replica_id> receiver_;
 };
 
 }  // namespace artillery::chains

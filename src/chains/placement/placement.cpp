@@ -311,7 +311,8 @@ std::optional<planned_move> placement::spread_over_zones() const {
       const std::size_t crowd = in_zone_of(from, others);
       if (std::ranges::none_of(zones, [&](const std::string& zone) { return has_fewer(zone, crowd); })) continue;
       const auto to = best_partner(chain, others, from);
-      if (!to || !is_fit(*to, chain) || in_zone_of(*to, others) >= crowd) continue;
+      if (!to || !is_fit(*to, chain) || in_zone_of(*to, others) >= crowd || loses_last_disk(from, *to, others))
+        continue;
       if (auto next = move(chain, from, *to)) return next;
     }
   }
@@ -334,7 +335,7 @@ std::optional<planned_move> placement::balance_replicas() const {
         const std::vector<node_id> others = others_than(from, chain);
         const auto to = best_partner(chain, others, from);
         if (!to || !is_fit(*to, chain) || nodes_.at(*to).chains.size() + 2 > load ||
-            in_zone_of(*to, others) > in_zone_of(from, others))
+            in_zone_of(*to, others) > in_zone_of(from, others) || loses_last_disk(from, *to, others))
           continue;
         if (auto next = chains_.at(chain).is_moving ? std::nullopt : move(chain, from, *to)) return next;
         if (nodes_.at(*to).is_busy()) return std::nullopt;
@@ -390,6 +391,14 @@ bool placement::has_space(const node_load& node, std::size_t chain) const {
   return needed <= *node.row->free_bytes;
 }
 
+bool placement::loses_last_disk(const node_id& from, const node_id& to, const std::vector<node_id>& others) const {
+  const auto has_disk = [this](const node_id& each) {
+    const auto found = nodes_.find(each);
+    return found != nodes_.end() && found->second.has_disk();
+  };
+  return has_disk(from) && !has_disk(to) && std::ranges::none_of(others, has_disk);
+}
+
 std::size_t placement::in_zone_of(const node_id& node, const std::vector<node_id>& others) const {
   const std::string& zone = nodes_.at(node).zone;
   return static_cast<std::size_t>(
@@ -418,7 +427,7 @@ std::optional<node_id> placement::best_partner(std::size_t chain, const std::vec
         std::ranges::count_if(zones, [&zone = node.zone](const std::string* each) { return *each == zone; });
     const auto known = shared.find(id);
     const std::tuple cost{node.has_stalled(chain),
-                          !has_space(node, chain),
+                          !has_space(node, chain) || loses_last_disk(instead_of, id, others),
                           may_be_stuck,
                           node.fitness,
                           crowd,

@@ -77,6 +77,7 @@ private:
   [[nodiscard]] std::vector<const node_load*> possible_targets() const;
   [[nodiscard]] bool is_fit(const node_id& node, std::size_t chain) const;
   [[nodiscard]] bool has_space(const node_load& node, std::size_t chain) const;
+  [[nodiscard]] bool loses_last_disk(const node_id& from, const node_id& to, const std::vector<node_id>& others) const;
   [[nodiscard]] bool must_go(const node_id& node, std::size_t chain) const;
   [[nodiscard]] std::size_t in_zone_of(const node_id& node, const std::vector<node_id>& others) const;
   [[nodiscard]] std::optional<node_id> best_partner(std::size_t chain, const std::vector<node_id>& others,

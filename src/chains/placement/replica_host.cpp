@@ -104,8 +104,14 @@ void replica_host::update(table_copy& copy, const host_list& hosts, bool is_leav
     const situation now{chain,  found->second.status, table.wanted_of(chain),
                         hosts,  is_leaving,           table.wanted_of(chain).nodes.size() >= copies_,
                         copies_};
-    if (std::exchange(own.epoch, now.here.view.epoch) != own.epoch)
-      own = {.epoch = own.epoch, .epoch_since = at.now(), .retired_at = own.retired_at, .copies = own.copies};
+    if (std::exchange(own.epoch, now.here.view.epoch) != own.epoch) {
+      own = {.epoch = own.epoch,
+             .epoch_since = at.now(),
+             .retired_at = own.retired_at,
+             .copies = own.copies,
+             .fresh_copy = own.fresh_copy};
+    }
+    own.fresh_copy.observe(now.here, table.cluster);
     if (own.epoch == 0 || now.wanted.nodes.empty()) continue;
     if (std::exchange(own.copies, copies_) != copies_ && !mutant(chains_mutation::keeps_former_size))
       at.act(action::set_copies{chain, copies_});
@@ -212,8 +218,9 @@ void replica_host::tend_outsider(hosted& own, const situation& now, table_copy& 
                            is_covered_by(view, now.here, at.settings);
     return !now.wanted.has(self) && (has_moved || mutant(chains_mutation::erases_early));
   };
-  const bool is_spare = does_without(now.here.view);
-  if (!is_spare && !now.wanted.has(self)) at.wake_after(comparison_interval);
+  const bool is_kept = !own.fresh_copy.allows_deletion(now.here.view, copy.rows().cluster);
+  const bool is_spare = !is_kept && does_without(now.here.view);
+  if (!is_spare && !is_kept && !now.wanted.has(self)) at.wake_after(comparison_interval);
   // Without the evidence, the replica does not even retire: the chain may have to be restarted with its copy.
   set_retired(own, now.chain, is_spare || now.is_leaving, at);
   if (!is_spare || !now.here.alarms.empty()) own.erases_by_copy_from = 0;

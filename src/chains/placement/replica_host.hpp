@@ -50,6 +50,7 @@ private:
     bool is_erased = false;
     holder_check holders{};
     std::size_t copies = 0;  // of the last `action::set_copies`
+    fresh_copy_check fresh_copy{};
   };
   /// One chain, as this node sees it.
   struct situation {

@@ -245,7 +245,9 @@ private:
         const replica_program* const own = at.process->replica(chain);
         const auto log = at.directory.folder_of(chain).log;
         const bool has_alarm = log != nullptr && !log->asides().empty();
-        if ((own != nullptr || log != nullptr) && !table.wanted_of(chain).has(at.directory.id) && !has_alarm)
+        const bool may_keep = table.cluster.copies == 1 && table.cluster.resized_at != 0;  // M3
+        if ((own != nullptr || log != nullptr) && !table.wanted_of(chain).has(at.directory.id) && !has_alarm &&
+            !may_keep)
           return at.config.name + " keeps a replica of" + of_chain;
       }
       if (std::string rule = broken_rule_of_placement(table, present); !rule.empty()) return rule;
