@@ -179,6 +179,11 @@ void node_core::wait_settled(call_id call, duration timeout) {
   needs_update_ = true;
 }
 
+void node_core::confirm_size(call_id call, std::size_t size, duration timeout) {
+  resize_.begin_confirm(call, size, timeout);
+  needs_update_ = true;
+}
+
 void node_core::check_stop(call_id call, duration timeout) {
   stop_check_.begin(call, timeout);
   needs_update_ = true;

@@ -68,7 +68,8 @@ public:
   void resize(const resize_call& call);
   /// The result has the pending changes in `resized.reason`.
   void wait_settled(call_id call, duration timeout);
-  /// Ends one of these two calls without a result.
+  void confirm_size(call_id call, std::size_t size, duration timeout);
+  /// Ends one of these three calls without a result.
   void cancel_resize(call_id call) { resize_.cancel(call); }
   void check_stop(call_id call, duration timeout);
   void survey(call_id call);

@@ -128,6 +128,43 @@ TEST_CASE("a wait does not end while a failed node still has a vote", "[node][re
   check_resize_ends(head, {}, "");
 }
 
+TEST_CASE("a resize waits for the replacement of a failed voter, which is a pending change", "[node][resize]") {
+  resizing_head head{3, {1, 3, true}};
+  head.add_member();
+  head.view().replicas.back().id = {{0, 4}, 4};
+  head.facts.members[2].state = membership::member_state::failed;
+  CHECK_THAT(size_answer_of(node_step{head.settings, head.facts, head.out}).pending, Catch::Contains("the voter"));
+  head.resize(3, {.wait = true});
+  REQUIRE(head.did<action::write_size>());
+  head.resizing.on_reply({*head.did<action::write_size>()->reply});
+  head.round();
+  CHECK(head.out.results.empty());
+  head.view().voters = head.view().replicas;
+  head.round();
+  check_resize_ends(head, {}, "");
+}
+
+TEST_CASE("a resize of many chains succeeds only if the root still has its size", "[node][resize]") {
+  resizing_head head{3, {1, 3, true}};
+  head.resizing.begin_confirm(7, 3, 10s);
+  SECTION("it has") {
+    head.round();
+    check_resize_ends(head, {}, "");
+  }
+  SECTION("another resize came between the two writes") {
+    head.facts.replica.size = {2, 5};
+    head.round();
+    check_resize_ends(head, errc::busy, "root to 5");
+  }
+  SECTION("a replica does not answer") {
+    head.silent = {3};
+    head.round();
+    head.facts.now += 10s;
+    head.round();
+    check_resize_ends(head, errc::outcome_unknown, "retry");
+  }
+}
+
 TEST_CASE("a shrink spreads the zones, moves the votes first, and happens once", "[node][resize]") {
   resizing_head head{4, {1, 2, false, resizing_head::ids({2})}};
   head.facts.members[3].tags = {{"zone", "other"}};

@@ -4,6 +4,13 @@
 
 namespace artillery::detail {
 
+std::string describe_failed_voter(const replication::member& voter, const node_settings& settings,
+                                  const chain_lives& lives) {
+  return "the voter " + lives.name_of(voter.id.node) +
+         (lives.has_lost_vote(voter) ? " has lost its vote: " : " does not answer: ") +
+         (settings.replace_voters ? "wait for `replace_after`, or " : "") + "run `artillery chain replace OLD NEW`";
+}
+
 std::string describe_pending(const node_settings& settings, const replication::chain_size& size,
                              const replication::view& chain, const chain_lives& lives,
                              const std::vector<std::string>& remarks) {
@@ -24,6 +31,11 @@ std::string describe_pending(const node_settings& settings, const replication::c
   if (!chain.voters.empty()) compare(chain.voters.size(), "voters");
   for (const std::string& each : remarks) add(each);
   if (text.empty() && is_resizing) add("the head of " + subject + " finishes the resize");
+  // A spare takes over the replica of a failed node long before its vote.
+  for (const replication::member& each : chain.voters) {
+    const bool is_absent = !lives.is_own(each.id.node) && !lives.is_present(each.id.node);
+    if (text.empty() && (is_absent || lives.has_lost_vote(each))) add(describe_failed_voter(each, settings, lives));
+  }
   return text;
 }
 

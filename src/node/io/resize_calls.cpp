@@ -57,6 +57,7 @@ void resize_calls::on_result(const call_result& result) {
   if (found == calls_.end()) return;
   open_call& call = found->second;
   resize_result reported = result.resized;
+  call.root_size = reported.size;
   if (chains_ != nullptr)
     reported = {call.result.size, call.result.former_size, reported.reason};  // not the root's size
   std::exchange(call.after_core, {})(result.error, std::move(reported));
@@ -97,9 +98,16 @@ void resize_calls::resize_root(call_id id, open_call& call) {
 }
 
 void resize_calls::resize_chains(call_id id, open_call& call) {
-  handler next = then(id, call.how.wait ? &resize_calls::await_chains : &resize_calls::succeed);
   chains_->resize(call.size, resize_options{call.how},
-                  has_root_ ? after_resized_root(std::move(next)) : std::move(next));
+                  has_root_ ? after_resized_root(then(id, &resize_calls::confirm_root))
+                            : then(id, call.how.wait ? &resize_calls::await_chains : &resize_calls::succeed));
+}
+
+/// The size of the root and the number of copies are two writes. Another resize can make both of its own between them.
+void resize_calls::confirm_root(call_id id, open_call& call) {
+  call.after_core = then(id, call.how.wait ? &resize_calls::await_chains : &resize_calls::succeed);
+  core_.confirm_size(id, call.root_size, call.time_left());
+  on_input_();
 }
 
 void resize_calls::await_chains(call_id id, open_call& call) {
@@ -111,7 +119,8 @@ void resize_calls::await_chains(call_id id, open_call& call) {
       open.result.reason = "a later resize to " + std::to_string(copies) + " has replaced this one";
       return end(id, errc::busy);
     }
-    if (!error && pending.empty()) return has_root_ ? await_own_chain(id, open) : succeed(id, open);
+    const bool needs_root = has_root_ && !std::exchange(open.has_awaited_root, false);
+    if (!error && pending.empty()) return needs_root ? await_own_chain(id, open) : succeed(id, open);
     if (!error || open.result.reason.empty())
       open.result.reason = error ? "the table of views does not answer: " + error.message() : pending;
     if (clock::now() >= open.until) return end(id, errc::timed_out);
@@ -123,7 +132,9 @@ void resize_calls::await_chains(call_id id, open_call& call) {
 }
 
 void resize_calls::await_own_chain(call_id id, open_call& call) {
-  call.after_core = then(id, &resize_calls::succeed);
+  // A data chain can begin to move meanwhile.
+  call.has_awaited_root = true;
+  call.after_core = then(id, chains_ == nullptr ? &resize_calls::succeed : &resize_calls::await_chains);
   core_.wait_settled(id, call.time_left());
   on_input_();
 }

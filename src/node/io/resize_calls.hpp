@@ -38,6 +38,8 @@ private:
     resize_options how{};
     resize_result result{};
     handler after_core{};
+    std::size_t root_size = 0;      ///< from the last result of the core
+    bool has_awaited_root = false;  ///< since the last check of the data chains
 
     [[nodiscard]] duration time_left() const noexcept;
   };
@@ -48,6 +50,7 @@ private:
   [[nodiscard]] handler then(call_id id, next_step next);
   void resize_root(call_id id, open_call& call);
   void resize_chains(call_id id, open_call& call);
+  void confirm_root(call_id id, open_call& call);
   void await_chains(call_id id, open_call& call);
   void await_own_chain(call_id id, open_call& call);
   void succeed(call_id id, open_call& call);

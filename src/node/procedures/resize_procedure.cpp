@@ -32,15 +32,10 @@ std::string explain_unsettled(const size_answers& answers, const node_step& step
   return text;
 }
 
-/// Names a voter that does not work. A spare takes over its replica long before its vote.
+/// Names a voter that does not answer. Membership reports its failure only later.
 std::string explain_missing_vote(const size_answers& answers, const node_step& step) {
   for (const replication::member& each : step.newest_view().voters) {
-    const bool has_answered = answers.contains(each.id.node);
-    if (has_answered && !step.lives.has_lost_vote(each)) continue;
-    return "the voter " + step.lives.name_of(each.id.node) +
-           (has_answered ? " has lost its vote" : " does not answer") + ": " +
-           (step.settings.replace_voters ? "wait for `replace_after`, or " : "") +
-           "run `artillery chain replace OLD NEW`";
+    if (!answers.contains(each.id.node)) return describe_failed_voter(each, step.settings, step.lives);
   }
   return {};
 }
@@ -102,8 +97,9 @@ void resize_procedure::advance(open_call& one, node_step& step, bool is_serving)
   if (is_serving && one.reached == stage::check && step.now < *one.until) check(one, step);
   if (one.reached == stage::write && one.written) end_write(one, *one.written, step);
   if (is_serving && one.reached == stage::wait) wait(one, step);
+  if (is_serving && one.reached == stage::confirm) confirm(one, step);
   if (one.reached == stage::done || one.until == time_point::max() || !step.has_reached(*one.until)) return;
-  if (one.reached == stage::write) return end_write(one, errc::timed_out, step);
+  if (one.reached == stage::write || one.reached == stage::confirm) return end_write(one, errc::timed_out, step);
   end(one, one.reached == stage::check ? errc::not_serving : errc::timed_out, one.result.reason, step);
 }
 
@@ -144,6 +140,17 @@ void resize_procedure::end_write(open_call& one, std::error_code error, node_ste
   if (!one.asked.how.wait) end(one, {}, {}, step);
 }
 
+void resize_procedure::confirm(open_call& one, node_step& step) {
+  const auto answers =
+      one.census.poll(nodes_in_view(step.newest_view()), {ticket::owner::resize, one.asked.call}, step);
+  if (!answers || !explain_unconfirmed(*answers, step).empty()) return;
+  if (step.size() == one.asked.size) return end(one, {}, {}, step);
+  end(one, errc::busy,
+      "a simultaneous resize has set the size of the root to " + std::to_string(step.size()) +
+          ", which may not match the number of copies: repeat the resize that you want",
+      step);
+}
+
 void resize_procedure::wait(open_call& one, node_step& step) {
   if (one.next.serial != 0 && step.known_size.serial > one.next.serial)
     return end(one, errc::busy, "a later resize to " + std::to_string(step.size()) + " has replaced this one", step);
@@ -152,8 +159,7 @@ void resize_procedure::wait(open_call& one, node_step& step) {
       one.census.poll(nodes_in_view(step.newest_view()), {ticket::owner::resize, one.asked.call}, step);
   if (!answers || step.known_size.serial < one.next.serial) return;
   one.result.reason = explain_unsettled(*answers, step);
-  // A resize chooses working voters itself, and does not wait for the replacement of one that fails later.
-  if (one.result.reason.empty() && one.next.serial == 0) one.result.reason = explain_missing_vote(*answers, step);
+  if (one.result.reason.empty()) one.result.reason = explain_missing_vote(*answers, step);
   if (!one.result.reason.empty()) return;
   if (one.next.serial != 0 && step.size() != one.next.replicas)
     return end(one, errc::outcome_unknown, "the chain began again before it had shrunk: retry", step);

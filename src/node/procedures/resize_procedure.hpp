@@ -16,6 +16,10 @@ class resize_procedure {
 public:
   void begin(const resize_call& call) { calls_.push_back({call, stage::check}); }
   void begin_wait(call_id call, duration timeout) { calls_.push_back({{call, 0, {timeout}}, stage::wait}); }
+  /// Asks the replicas of the root whether it still has this size. If not, the call ends with `busy`.
+  void begin_confirm(call_id call, std::size_t size, duration timeout) {
+    calls_.push_back({{call, size, {timeout}}, stage::confirm});
+  }
   /// Ends a call without a result.
   void cancel(call_id call);
   /// Stores this size as soon as the chain serves, unless it has one. It does not check for available nodes.
@@ -24,7 +28,7 @@ public:
   void update(node_step& step, bool is_serving);
 
 private:
-  enum class stage : std::uint8_t { check, write, wait, done };
+  enum class stage : std::uint8_t { check, write, wait, confirm, done };
   struct open_call {
     resize_call asked;
     stage reached;
@@ -39,6 +43,7 @@ private:
   static void advance(open_call& one, node_step& step, bool is_serving);
   static void check(open_call& one, node_step& step);
   static void end_write(open_call& one, std::error_code error, node_step& step);
+  static void confirm(open_call& one, node_step& step);
   static void wait(open_call& one, node_step& step);
   static void end(open_call& one, std::error_code error, std::string reason, node_step& step);
 
