@@ -301,7 +301,8 @@ def one_chain():
     refuses(a, ["chain", "resize", "1", "--keep", "nobody"], 1, "there is no member 'nobody'")
     b = start("b", expect="2")
     shows(b, "artillery chain resize")
-    check(json_of(a, "chain", "resize", "2", "--wait", *WAIT) == {"size": 2, "former_size": 1}, "a lone node grows")
+    grown = json_of(a, "chain", "resize", "2", "--wait", *WAIT)
+    check((grown["size"], grown["former_size"], len(grown["replicas"])) == (2, 1, 2), f"a lone node grows: {grown}")
     status = json_of(a, "status")
     check((status["expect"], status["size"], status["pending_changes"]) == (1, 2, ""), f"it has settled: {status}")
     wait_until("a metric has the size", lambda: a.scraped("artillery_chain_replicas_expected") == 2)
@@ -317,6 +318,10 @@ def one_chain():
     text_of(spare, "chain", "resize", "1", "--keep", "b", *WAIT)
     check(json_of(b, "chain", "wait", *WAIT) == {"size": 1}, "a wait sees the resize of another agent")
     check(voters_at(b) == [json_of(b, "status")["id"]] and keys_at(b) == keys, "the kept node has vote and data")
+    kept, dropped = text_of(a, "chain", "resize", "1", "--wait", *WAIT).split("may be stopped:")
+    check("keep running: b (" in kept and " a (" in dropped and " b (" not in dropped, f"it names nodes: {dropped}")
+    wait_until("a spare can be stopped", lambda: "so it can be stopped" in a.run("can-stop", codes=[1]).stderr)
+    refuses(b, ["can-stop"], 1, "do not stop any agent now")
 
 
 def engine():

@@ -66,6 +66,26 @@ json request_resize(const chain_resize_options& options) {
 
 constexpr const char* settled_text = "all replicas and votes are in place\n";
 
+/// Returns no text for an empty list.
+std::string node_list_line(std::string label, const json& names) {
+  constexpr std::size_t named_max = 12;
+  if (names.empty()) return {};
+  for (std::size_t index = 0; index < names.size() && index < named_max; ++index)
+    label += (index == 0 ? ": " : ", ") + names[index].get<std::string>();
+  if (names.size() > named_max) label += " and " + std::to_string(names.size() - named_max) + " more";
+  return label + '\n';
+}
+
+std::string settled_nodes_text(const json& reply) {
+  const json replicas = reply.value("replicas", json::array());
+  const json others = reply.value("other_nodes", json::array());
+  if (!reply.value("needs_drain", false))
+    return node_list_line("replicas, which must keep running", replicas) +
+           node_list_line("spares and clients, which may be stopped", others);
+  return node_list_line("replicas of the root", replicas) + node_list_line("other nodes", others) +
+         "any node may still hold data: run `artillery drain` at a node before you stop it\n";
+}
+
 exit_code run_chain_resize(const chain_resize_options& options) {
   json reply = request_resize(options);
   if (reply.contains("notice")) output::print_message(field_text(reply, "notice"));
@@ -74,7 +94,9 @@ exit_code run_chain_resize(const chain_resize_options& options) {
   const std::string former = field_text(reply, "former_size");
   const std::string text = size == former ? "the size is " + size : "the size changed from " + former + " to " + size;
   output::print(options.common.format, reply,
-                text + "; " + (options.wait ? settled_text : "run `artillery chain wait` before you stop a node\n"));
+                text + "; " +
+                    (options.wait ? settled_text + settled_nodes_text(reply)
+                                  : "run `artillery chain wait` before you stop a node\n"));
   return exit_code::done;
 }
 
