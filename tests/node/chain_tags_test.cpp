@@ -99,6 +99,6 @@ TEST_CASE("a root of any size leaves room for the tag of a zone", "[node]") {
   config.chains.count = 12;
   for (config.expect = 1; config.expect <= node_config::expect_max; ++config.expect) {
     CHECK_FALSE(check_user_tags({{"zone", "northamerica-northeast1-a"}}, config).error);
-    CHECK(check_user_tags({{"zone", std::string(450, 'x')}}, config).error == errc::too_large);
+    CHECK(check_user_tags({{"zone", std::string(200, 'x')}}, config).error == errc::too_large);
   }
 }
