@@ -126,6 +126,44 @@ TEST_CASE("a node returns to a chain that has restarted without it", "[chains][g
   CHECK(dropped.got_view);
 }
 
+TEST_CASE("a write that was only committed in a lost view halts the nodes, too", "[chains][guard]") {
+  snapshot_site site;
+  site.choose(in_use(site.first, replication::storage_mode::disk));
+  site.first = site.rows().view_of(0);
+  driven_node stale{site, 2, 0};
+  driven_node fuller{site, 0, 0};
+  stale.copy.is_passive = fuller.copy.is_passive = true;
+  fuller.copy.last = fuller.copy.commit = 2;
+  ++fuller.copy.stored_epoch;
+  auto restart = alone(site.first, site.first.replicas.back());
+  bool halts = false;
+  SECTION("the restart lacks the write") {
+    halts = true;
+  }
+  SECTION("not if the restart has the write") {
+    stale.copy.last = 2;
+  }
+  SECTION("not if the write is uncommitted") {
+    fuller.copy.commit = 1;
+  }
+  SECTION("not if only the restarting disk went back") {
+    --fuller.copy.stored_epoch;
+  }
+  SECTION("not under a new name") {
+    ++fuller.copy.self.incarnation;
+  }
+  SECTION("not after an operator's restart") {
+    restart = begun_again(site.first, site.first.replicas.back(), true);
+  }
+  stale.run();
+  stale.node.ask({2, 0, stale.copy.self, replication::authority_cas{2, site.first.epoch, restart.value()}}, 0);
+  stale.run();
+  REQUIRE(site.rows().view_of(0).replicas.size() == 1);
+
+  for (driven_node* each : {&fuller, &stale}) CHECK((each->run().find("went back") != std::string::npos) == halts);
+  CHECK(fuller.got_view != halts);
+}
+
 TEST_CASE("a halted node stops a stale one only if that reads an older table, too", "[chains][guard]") {
   snapshot_site site;
   driven_node witness{site, 0, 0};

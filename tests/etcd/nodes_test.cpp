@@ -1,3 +1,4 @@
+#include <atomic>
 #include <csignal>
 #include <filesystem>
 
@@ -9,12 +10,28 @@ using chains_test::key_in;
 
 namespace {
 
+/// While it refuses writes, no view changes, but the replicas keep their leases.
+struct gated_table : artillery::chains::table {
+  explicit gated_table(std::shared_ptr<artillery::chains::table> to) : behind{std::move(to)} {}
+
+  void read(strings keys, duration timeout, handler done) override {
+    behind->read(std::move(keys), timeout, std::move(done));
+  }
+  void write(artillery::chains::table_write what, duration timeout, handler done) override {
+    if (refuses_writes) return done({.error = std::make_error_code(std::errc::timed_out)});
+    behind->write(std::move(what), timeout, std::move(done));
+  }
+
+  std::shared_ptr<artillery::chains::table> behind;
+  std::atomic<bool> refuses_writes = false;
+};
+
 /// The nodes a, b and c on etcd, with one object in each chain.
 struct fleet_on_etcd : chains_test::fleet {
   fleet_on_etcd(const etcd_cluster& servers, std::size_t count, duration lease = 1s, bool has_disks = true)
-      : fleet{count} {
+      : fleet{count}, gate{std::make_shared<gated_table>(servers.connect())} {
     stores_objects = has_disks;
-    chains.table = servers.connect();
+    chains.table = gate;
     chains.lease = lease;
     start_all({"a", "b", "c"});
     for (std::size_t i = 0; i < count; ++i) put("a", key_in(i, count), "precious");
@@ -41,12 +58,12 @@ struct fleet_on_etcd : chains_test::fleet {
     CHECK(has_objects_on_disk(name));
   }
 
-  [[nodiscard]] bool has_objects_on_disk(const std::string& name) const {
+  [[nodiscard]] bool has_objects_on_disk(const std::string& name, const char* value = "precious") const {
     for (std::size_t i = 0; i < chains.count; ++i) {
       bool has_object = false;
       std::error_code none;
       for (const auto& each : std::filesystem::directory_iterator{folder(name) + "/chains/" + std::to_string(i), none})
-        has_object = has_object || content_of(each.path()).find("precious") != std::string::npos;
+        has_object = has_object || content_of(each.path()).find(value) != std::string::npos;
       if (!has_object) return false;
     }
     return true;
@@ -59,6 +76,27 @@ struct fleet_on_etcd : chains_test::fleet {
       wait_for(each, [&](const chains_test::status&) { return has_objects_on_disk(each); });
     }
   }
+
+  /// Stops all changes of views, and returns that of the first chain. It has three replicas with disks.
+  chains_test::view freeze_view() {
+    chains_test::view found;
+    wait_for("a", [&](const chains_test::status& known) {
+      found = known.chains.at(0).view;
+      return found.replicas.size() == 3 && found.storage == chains_test::storage_mode::disk &&
+             found.replicas.front().id.node == known.chains.at(0).wanted.at(0);
+    });
+    gate->refuses_writes = true;
+    return found;
+  }
+
+  std::string name_of(const chains_test::member& replica) {
+    for (const char* name : {"a", "b"}) {
+      if ((*this)[name].id() == replica.id.node) return name;
+    }
+    return "c";
+  }
+
+  std::shared_ptr<gated_table> gate;
 };
 
 void outlast_leader_and_two_nodes(std::size_t count) {
@@ -174,19 +212,37 @@ TEST_CASE("a stale node that starts first after a restore of etcd rolls no write
   servers.start();
   fleet_on_etcd nodes{servers, 1};
   nodes.wait_for_objects({"a", "b", "c"});
+  const chains_test::view old = nodes.freeze_view();
+  const std::string head = nodes.name_of(old.replicas[0]);
+  const std::string middle = nodes.name_of(old.replicas[1]);
+  const std::string stale = nodes.name_of(old.replicas[2]);
+  nodes.put(head, "key", "old");  // a first write waits until its session is committed
   servers.run("etcdctl snapshot save old");
-  nodes.kill("c");
-  nodes.put("a", "key", "acknowledged");
-  for (const char* name : {"a", "b"}) nodes.kill(name);
+  nodes.kill(stale);
+  SECTION("the write is recorded after the failover") {
+    nodes.gate->refuses_writes = false;
+    REQUIRE(nodes.until([&] { return nodes.put(head, "key", "acknowledged").epoch > old.epoch; }));
+  }
+  SECTION("the write is recorded before the failover, and committed after it") {
+    const auto written = nodes.must<chains_test::write_result>([&](auto done) {
+      nodes[head].async_put("key", "acknowledged", artillery::call_options{30s}, done);
+      REQUIRE(nodes.until([&] { return nodes.has_objects_on_disk(middle, "acknowledged"); }));
+      nodes.gate->refuses_writes = false;
+    });
+    REQUIRE(written.version.epoch == old.epoch);
+    nodes.until([] { return false; },
+                500ms);  // an idle replica stores its commit after 100 ms, and no status shows that
+  }
+  for (const std::string& name : {head, middle}) nodes.kill(name);
   servers.restore("old");
   servers.start();
   nodes.chains.table = servers.connect();
-  nodes.start("c");
-  REQUIRE(nodes.read("c", key_in(0, 1)) == "precious");
+  nodes.start(stale);
+  REQUIRE(nodes.read(stale, key_in(0, 1)) == "precious");
 
-  for (const char* name : {"a", "b"}) nodes.start(name);
+  for (const std::string& name : {head, middle}) nodes.start(name);
   for (const char* name : {"a", "b", "c"}) nodes.check_halt(name, "went back in time");
   nodes.must<artillery::chains::rebuild_report>(
-      [&](auto done) { artillery::chains::async_rebuild(nodes["c"], {.is_confirmed = true}, done); });
-  CHECK(nodes.read("c", "key") == "acknowledged");
+      [&](auto done) { artillery::chains::async_rebuild(nodes[stale], {.is_confirmed = true}, done); });
+  CHECK(nodes.read(stale, "key") == "acknowledged");
 }

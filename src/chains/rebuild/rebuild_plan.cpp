@@ -82,7 +82,9 @@ void warn_of_branches(const census& found, const table_rows& table, const host_l
     std::set<node_id> listed;
     std::set<node_id> dropped;
     for (const auto& [id, node] : found.nodes) {
-      if (node.copies.contains(chain) && node.copies.at(chain).last.epoch >= lone.epoch)
+      if (!node.copies.contains(chain)) continue;
+      const replication::version& last = node.copies.at(chain).last;
+      if (last.epoch >= lone.epoch || table.has_restarted_before(chain, last.seq))
         (lists(table.view_of(chain), id) ? listed : dropped).insert(id);
     }
     if (listed.empty() || dropped.empty()) continue;

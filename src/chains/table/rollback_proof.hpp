@@ -9,7 +9,7 @@ namespace artillery::chains {
 struct rollback_proof {
   std::size_t chain = 0;
   std::uint64_t epoch = 0;        ///< the node has seen this epoch of the chain; 0: there is no proof
-  std::uint64_t incarnation = 0;  ///< if set, the node's replica of this name holds a record of that epoch
+  std::uint64_t incarnation = 0;  ///< if set, the node's replica of this name wrote or committed in that epoch
 
   friend bool operator==(const rollback_proof&, const rollback_proof&) = default;
 };

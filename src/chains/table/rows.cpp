@@ -17,6 +17,7 @@ constexpr std::uint8_t row_format = 1;
 constexpr std::size_t zone_size_max = 1024;
 constexpr std::string_view view_prefix = "view/";
 constexpr std::string_view alone_prefix = "alone/";
+constexpr std::string_view restart_prefix = "restart/";
 constexpr std::string_view wanted_prefix = "wanted/";
 constexpr std::string_view node_prefix = "node/";
 constexpr std::string_view sources_key = "sources";
@@ -106,6 +107,8 @@ bool decode_row(const table_row& row, table_rows& into) {
     auto found = replication::decode_view_body(in.rest());
     if (!found) return false;
     into.lone_views[*restarted] = *std::move(found);
+  } else if (const auto reopened = chain_in(row.key, restart_prefix)) {
+    into.restarts[*reopened] = {in.take_varint(), in.take_varint()};
   } else if (const auto index = chain_in(row.key, wanted_prefix)) {
     into.wanted[*index] = {take_nodes(in), row.version};
   } else if (row.key.starts_with(node_prefix)) {
@@ -143,6 +146,13 @@ const wanted_row& table_rows::wanted_of(std::size_t chain) const noexcept {
 replication::version table_rows::version_of(std::string_view key) const {
   const auto found = writes.find(std::string{key});
   return found == writes.end() ? replication::version{} : found->second.version;
+}
+
+bool table_rows::has_restarted_before(std::size_t chain, std::uint64_t seq) const noexcept {
+  const auto lone = lone_views.find(chain);
+  const auto restart = restarts.find(chain);
+  return lone != lone_views.end() && restart != restarts.end() && restart->second.epoch == lone->second.epoch &&
+         restart->second.seq < seq;
 }
 
 std::string view_key(std::size_t chain) {
@@ -228,6 +238,11 @@ void table_update::replace_view(std::size_t chain, const view_row& before, const
   for (const auto* members : {&before.view.replicas, &before.view.learners, &next.replicas, &next.learners}) {
     for (const replication::member& each : *members) touched_.insert(stamp_key(each.id.node));
   }
+}
+
+void table_update::note_restart(std::size_t chain, std::uint64_t epoch, std::uint64_t last) {
+  write_.changes.push_back({std::string{restart_prefix} + std::to_string(chain),
+                            encode_row([&](detail::writer& out, auto&) { out.put_varint(epoch).put_varint(last); })});
 }
 
 void table_update::replace_wanted(std::size_t chain, const wanted_row& before, const std::vector<node_id>& next) {

@@ -96,11 +96,16 @@ struct table_rows {
   std::vector<chain_source> sources{};        ///< by chain, until a rebuild has finished
   /// By chain: the latest view that dropped all replicas but one, as each restart does. Its readers name them.
   std::map<std::size_t, replication::view> lone_views{};
+  /// By chain: the epoch of the latest restart from a disk (R14), and the seq of the newest record on that disk.
+  std::map<std::size_t, replication::version> restarts{};
 
   // These return an empty value for an absent row.
   [[nodiscard]] const replication::view& view_of(std::size_t chain) const noexcept;
   [[nodiscard]] const wanted_row& wanted_of(std::size_t chain) const noexcept;
   [[nodiscard]] replication::version version_of(std::string_view key) const;
+
+  /// Whether the chain's view in `lone_views` restarted it from a disk whose log ended before `seq`.
+  [[nodiscard]] bool has_restarted_before(std::size_t chain, std::uint64_t seq) const noexcept;
 };
 
 inline constexpr std::string_view cluster_key = "cluster";
@@ -125,6 +130,8 @@ public:
   void mark_replaced(std::uint64_t cluster) { touched_.insert(replaced_key(cluster)); }
   /// Also writes the stamps of all nodes in both views, and keeps a view for `table_rows::lone_views`.
   void replace_view(std::size_t chain, const view_row& before, const replication::view& next);
+  /// See `table_rows::restarts`. It belongs in the write of that view.
+  void note_restart(std::size_t chain, std::uint64_t epoch, std::uint64_t last);
   /// Also writes the notices of all nodes in both rows, so that these read the table at once.
   void replace_wanted(std::size_t chain, const wanted_row& before, const std::vector<node_id>& next);
   void put_node(const node_id& node, const node_row& row);

@@ -21,6 +21,12 @@ using replication::authority_renew;
 constexpr duration gathering_time = std::chrono::milliseconds{2};
 constexpr duration question_timeout = std::chrono::seconds{2};
 
+/// R14: such a replica has every committed record. An operator's restart may lose some, and has another storage mode.
+bool restarts_from_disk(const replication::replica_status& proposer, const replication::view& next) {
+  return proposer.is_passive && (proposer.has_copy || proposer.last == 0) && next.replicas.size() == 1 &&
+         next.replicas.front().id == proposer.self && next.storage == replication::storage_mode::disk;
+}
+
 }  // namespace
 
 void table_authority::ask(replica_question next, step& at) {
@@ -115,7 +121,12 @@ void table_authority::decide(const replica_question& asked, const view_row& newe
 
 void table_authority::swap_view(const replica_question& asked, const view_row& before, step& at) {
   table_update update;
-  update.replace_view(asked.chain, before, std::get<authority_cas>(asked.what).next);
+  const replication::view& next = std::get<authority_cas>(asked.what).next;
+  update.replace_view(asked.chain, before, next);
+  const auto hosted = at.facts.replicas.find(asked.chain);
+  if (hosted != at.facts.replicas.end() && before.view.replicas.size() > 1 &&
+      restarts_from_disk(hosted->second.status, next))
+    update.note_restart(asked.chain, next.epoch, hosted->second.status.last);
   writes_.emplace(at.write(update.finish(), question_timeout), asked);
 }
 

@@ -18,17 +18,29 @@ namespace {
 
 constexpr const char* nothing_erased = ". This node has stopped its chains, and nothing was erased. ";
 
+bool is_dropped_in(const replication::view& view, const replication::replica_id& who) {
+  return !is_replica(view, who) && std::ranges::find(view.readers, who) != view.readers.end();
+}
+
 /// Whether the table has dropped the replica before the epoch of its record. A dropped replica returns only under a
 /// new name, and so does a restored one. So the record was written in a view that the table has lost.
 bool is_of_lost_view(const rollback_proof& record, const node_id& node, const table_rows& rows) {
   const replication::replica_id holder{node, record.incarnation};
   const auto has_dropped = [&](const replication::view& view) {
-    return view.epoch <= record.epoch && !is_replica(view, holder) &&
-           std::ranges::find(view.readers, holder) != view.readers.end();
+    return view.epoch <= record.epoch && is_dropped_in(view, holder);
   };
   if (record.incarnation == 0 || mutant(chains_mutation::ignores_rollback)) return false;
   const auto lone = rows.lone_views.find(record.chain);
   return has_dropped(rows.view_of(record.chain)) || (lone != rows.lone_views.end() && has_dropped(lone->second));
+}
+
+/// Whether the replica has committed a record of an earlier epoch in a view that the table has lost. Neither fact
+/// suffices alone: a replica also stores the epoch that drops it, and a damaged disk also lacks committed records.
+bool has_committed_in_lost_view(std::size_t chain, const replication::replica_status& here, const table_rows& rows) {
+  // Only a passive replica still has the name under which it stored the epoch.
+  if (!here.is_passive || !rows.has_restarted_before(chain, here.commit)) return false;
+  const replication::view& lone = rows.lone_views.at(chain);
+  return lone.epoch <= here.stored_epoch && is_dropped_in(lone, here.self);
 }
 
 std::string explain_lost_view(const rollback_proof& proof, const std::string& holder) {
@@ -109,7 +121,8 @@ std::string table_guard::check_record(std::size_t chain, const table_rows& rows,
   if (hosted == at.facts.replicas.end()) return {};
   const replication::replica_status& here = hosted->second.status;
   if (!here.has_copy || replication::is_epoch_of_restored(here.stored_epoch)) return {};
-  const rollback_proof& record = records_[chain] = {chain, here.last_epoch, here.self.incarnation};
+  const std::uint64_t epoch = has_committed_in_lost_view(chain, here, rows) ? here.stored_epoch : here.last_epoch;
+  const rollback_proof& record = records_[chain] = {chain, epoch, here.self.incarnation};
   return is_of_lost_view(record, at.settings.id, rows) ? explain_lost_view(record, "this node") : "";
 }
 
