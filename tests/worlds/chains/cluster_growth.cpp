@@ -146,8 +146,22 @@ void cluster_growth::set_port_closed(const machine& of, bool is_closed) {
   }
 }
 
+/// A former replica may fill a place before membership reports the loss. A further loss in that time is simultaneous
+/// for the planner, which must then move nothing.
 void cluster_growth::lose_founders() {
+  const auto undetected = [this](const machine& lost) -> std::string {
+    for (const machine& each : machines_) {
+      if (each.process == nullptr) continue;
+      for (const membership::member& other : each.process->modules().members()) {
+        const bool runs =
+            other.state == membership::member_state::alive || other.state == membership::member_state::suspect;
+        if (runs && other.id == lost.directory.id) return each.config.name + " misses the loss of " + lost.config.name;
+      }
+    }
+    return {};
+  };
   for (std::size_t lost = 0; await([&] { return wrong_copies(3) + wrong_root(3); }) && lost < 3; ++lost) {
+    if (lost != 0 && !await([&] { return undetected(machines_[lost - 1]); })) return;
     if (random_.chance(1, 2)) add(machines_[lost + 3]);
     site_.world.run_for(std::chrono::milliseconds{random_.below(2000)});
     lose(machines_[lost]);
