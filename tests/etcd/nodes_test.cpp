@@ -2,6 +2,7 @@
 #include <csignal>
 #include <filesystem>
 
+#include "artillery/node/backup.hpp"
 #include "chains/fleet.hpp"
 #include "etcd/etcd_cluster.hpp"
 
@@ -67,6 +68,15 @@ struct fleet_on_etcd : chains_test::fleet {
       if (!has_object) return false;
     }
     return true;
+  }
+
+  /// Returns the commit that the log of the first chain shows. The log is locked, so this reads a copy.
+  [[nodiscard]] std::uint64_t stored_commit(const std::string& name) const {
+    const std::string copy = folder(name) + "-copy";
+    std::error_code changed;
+    std::filesystem::remove_all(copy);
+    std::filesystem::copy(folder(name) + "/chains/0", copy, changed);
+    return artillery::back_up_directory(copy, [](const artillery::bytes&) { return std::error_code{}; }).committed.seq;
   }
 
   /// On a busy machine, a chain may have taken its write while it was without this node.
@@ -230,8 +240,8 @@ TEST_CASE("a stale node that starts first after a restore of etcd rolls no write
       nodes.gate->refuses_writes = false;
     });
     REQUIRE(written.version.epoch == old.epoch);
-    nodes.until([] { return false; },
-                500ms);  // an idle replica stores its commit after 100 ms, and no status shows that
+    for (const std::string& name : {head, middle})
+      REQUIRE(nodes.until([&] { return nodes.stored_commit(name) >= written.version.seq; }));
   }
   for (const std::string& name : {head, middle}) nodes.kill(name);
   servers.restore("old");
