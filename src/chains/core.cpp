@@ -20,8 +20,7 @@ constexpr duration idle_poll_interval = std::chrono::seconds{1};
 constexpr duration founding_poll_interval = std::chrono::milliseconds{100};
 constexpr const char* refused_root_text =
     "this node began chains of its own with `expect` 1, but other nodes have resized chains. It refuses calls, since "
-    "it "
-    "lacks their data. To join, restart it with a new directory and `expect` 2 or more (artillery agent --expect). "
+    "it lacks their data. To join, restart it with a new directory and `expect` 2 or more (artillery agent --expect). "
     "`artillery backup --dir` saves the data of its present directory";
 
 /// A halted node looks for a rebuilt table at this interval.
