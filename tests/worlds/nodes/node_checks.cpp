@@ -137,6 +137,11 @@ void node_checks::on_rollback(const simulated_directory& older, const simulated_
   for (const simulated_directory* each : {&older, &present}) {
     if (each->vote && each->vote->is_founded()) rolled_back_.insert(each->vote->value.epoch);
   }
+  // The copy may predate the hand-over that made this directory a voter.
+  for (const auto& [epoch, view] : views_) {
+    if (older.vote && std::ranges::count(view.voters, older.vote->self, &replication::member::id) != 0)
+      rolled_back_.insert(epoch);
+  }
 }
 
 bool node_checks::must_return_by_itself() const {
