@@ -166,6 +166,7 @@ bool replica_host::should_withdraw(const hosted& own, const situation& now, step
   if (!now.wants_all_copies) return false;
   if (!now.wanted.has(self))
     return has_arrived(view, now.wanted, now.hosts) || mutant(chains_mutation::withdraws_early);
+  if (now.here.stopped) return false;  // this may be the only replica that can repair the chain
   // Replicas join at the tail. So each head before the wanted one withdraws, and joins again.
   return now.here.role == replication::role::head && now.wanted.nodes.front() != self &&
          is_in_place(view, now.wanted) && has_arrived(view, now.wanted, now.hosts) &&

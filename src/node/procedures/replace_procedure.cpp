@@ -79,7 +79,8 @@ void replace_procedure::prepare(replacement& one, node_step& step) {
   const bool has_copy = gone != by && (lists_node(chain.replicas, by) || lists_node(chain.learners, by));
   const bool is_pointless =
       moves_only_copy ? !one.had_replica && !has_copy && !roll.is_dismissed(by) : votes && gets_vote && gone != by;
-  if (is_pointless || roll.is_drained(by)) return end(one, errc::invalid_argument, step);
+  const bool renews_own_vote = gone == by && votes;
+  if (is_pointless || (roll.is_drained(by) && !renews_own_vote)) return end(one, errc::invalid_argument, step);
 
   // Only nodes that have been replicas publish where they vote.
   const auto voter = roll.as_new_voter(by);
