@@ -538,7 +538,7 @@ void core::flush(const step_context& given, bool keeps_writes) {
 }
 
 bool core::awaits_commits() const noexcept {
-  return !watches_.empty() || attached_.is_attached() || backup_.is_under_way() || reads_.waiting() != 0;
+  return !watches_.empty() || attached_.is_awaited() || backup_.is_under_way() || reads_.waiting() != 0;
 }
 
 void core::expire(const step_context& given) {

@@ -167,6 +167,9 @@ public:
   /// Reports whether this node runs a `replicated_log`, and its `log_core::facts`. A flush must follow.
   /// model/log_window.hpp has the log's write and query.
   void set_log(bool is_attached, const machines::copy_facts& copy) noexcept { attached_.set(is_attached, copy); }
+  /// Reports whether a caller at this node waits for the commits of its log. If none does, they may arrive up to
+  /// `ack_delay_max` late. It applies to the records that this replica passes on afterwards. No flush needs to follow.
+  void set_log_awaited(bool is_awaited) noexcept { attached_.set_awaited(is_awaited); }
   /// Calls the log of the node whose replica listens at `to`. `call_ended(request, …)` follows once, now or later.
   /// Calls that are open together have no order. Errors:
   /// - `not_running` (that node runs no log), `unsupported_version` (it runs an older release),

@@ -22,6 +22,8 @@ public:
     copy_ = copy;
   }
   [[nodiscard]] bool is_attached() const noexcept { return is_attached_; }
+  void set_awaited(bool is_awaited) noexcept { is_awaited_ = is_awaited; }
+  [[nodiscard]] bool is_awaited() const noexcept { return is_attached_ && is_awaited_; }
   /// See `replica_status::machine`.
   [[nodiscard]] std::optional<machine_state> state(const ledger& data) const noexcept;
 
@@ -41,6 +43,7 @@ private:
 
   bool is_attached_ = false;
   bool was_attached_ = false;
+  bool is_awaited_ = false;  // only chooses between two correct moments, so it is not hashed
   bool has_warned_ = false;
   machines::copy_facts copy_;
   std::optional<time_point> warns_at_;
