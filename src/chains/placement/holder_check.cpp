@@ -18,8 +18,12 @@ bool holder_check::poll(std::size_t chain, const replication::view& view, step& 
              return each.chain == chain && each.epoch == view.epoch && !each.has_failed;
            });
   };
-  if (std::ranges::all_of(view.replicas, serves)) return true;
+  if (std::ranges::all_of(view.replicas, serves)) {
+    *this = {};
+    return true;
+  }
   if (!at.is_due(asks_at_)) return false;
+  has_failed_ = call_ != 0;
   asks_at_ = at.now() + timeout;
   at.wake_after(timeout);
   call_ = own_calls + at.next_request++;

@@ -18,8 +18,11 @@ public:
   [[nodiscard]] bool poll(std::size_t chain, const replication::view& view, step& at);
   /// Ignores the answers to other calls.
   void on_answers(call_id call, const std::vector<membership::answer>& answers);
+  /// Whether a replica did not confirm in time, and not all have confirmed since.
+  [[nodiscard]] bool has_failed() const noexcept { return has_failed_; }
 
 private:
+  bool has_failed_ = false;
   call_id call_ = 0;
   time_point asks_at_ = time_point::min();
   std::vector<membership::answer> answers_;

@@ -223,9 +223,11 @@ void replica_host::tend_outsider(hosted& own, const situation& now, table_copy& 
   const bool is_spare = !is_kept && does_without(now.here.view);
   if (!is_spare && !is_kept && !now.wanted.has(self)) at.wake_after(comparison_interval);
   // Without the evidence, the replica does not even retire: the chain may have to be restarted with its copy.
-  set_retired(own, now.chain, is_spare || now.is_leaving, at);
-  if (!is_spare || !now.here.alarms.empty()) own.erases_by_copy_from = 0;
-  if (!is_spare || !now.here.alarms.empty() || !at.is_due(own.retired_at.value_or(at.now()) + admission_time)) return;
+  const bool may_go = is_spare && now.here.alarms.empty() &&
+                      (!own.holders.has_failed() || own.holders.poll(now.chain, now.here.view, at));
+  set_retired(own, now.chain, may_go || now.is_leaving, at);
+  if (!may_go) own.erases_by_copy_from = 0;
+  if (!may_go || !at.is_due(own.retired_at.value_or(at.now()) + admission_time)) return;
   if (own.erases_by_copy_from == 0) {
     own.erases_by_copy_from = copy.refresh(at);
     own.holders = {};
