@@ -84,6 +84,31 @@ TEST_CASE("an overfull window refuses entries, but erases what is stored", "[rep
   CHECK(chain.execute(plan).first == 4);
 }
 
+TEST_CASE("the head takes an append only after its predecessor, also after a failover", "[replication][window]") {
+  chain_with_window chain;
+  const auto append = [&](machines::batch_origin origin, std::uint64_t after) {
+    machines::log_append plan = chain.plan_of({"x"});
+    plan.origin = origin;
+    plan.after = after;
+    return chain.execute(plan);
+  };
+  CHECK(append({7, 1}, 0).checks_order);
+  CHECK(append({9, 2}, 0).first == 2);
+  CHECK(append({7, 3}, 2).error == errc::future_version);
+  chain.crash(0);
+  REQUIRE(chain.becomes({1, 2}));
+  CHECK(append({7, 2}, 1).first == 3);
+  CHECK(append({7, 4}, 3).error == errc::future_version);
+  for (std::uint64_t other = 10; other < 18; ++other) append({other, 1}, 0);
+  CHECK(append({7, 5}, 2).error == errc::future_version);  // the head remembers eight submitters
+  CHECK(append({10, 2}, 1).first == 12);
+}
+
+TEST_CASE("release 0.3 reads a predecessor as a trim beyond the log, which it refuses", "[replication][window]") {
+  CHECK(encode_plan(machines::log_append{.packed = "x", .after = 5}) ==
+        encode_plan(machines::log_append{.packed = "x", .kept_from = (std::uint64_t{1} << 63U) + 5}));
+}
+
 TEST_CASE("an append that does not fit the log is refused with a text", "[replication][window]") {
   chain_with_window chain;
   const auto refusal_of = [&](const machines::log_append& plan) {

@@ -37,13 +37,17 @@ struct log_append {
   std::uint64_t stored = 0;
   std::uint64_t stored_in = 0;
   std::uint64_t kept_weight = 0;  ///< a batch is erased only if the window is heavier than this
+  /// L1: the head takes the entries only if its newest append of this submitter has this number. Otherwise it answers
+  /// `errc::future_version`, as release 0.3 always does. 0: no condition. It needs entries, and excludes `kept_from`.
+  std::uint64_t after = 0;
 };
 
 struct append_outcome {
   /// Unless it is `errc::outcome_unknown`, nothing was appended. `errc::busy` and `errc::timed_out` are tried again.
   std::error_code error{};
   std::string problem{};
-  std::uint64_t first = 0;  ///< index of the first entry
+  std::uint64_t first = 0;    ///< index of the first entry
+  bool checks_order = false;  ///< the head supports `log_append::after`
 };
 
 /// The query. It is a strong read.

@@ -30,9 +30,12 @@ enum class log_mutation : std::uint8_t {
   ignores_digest_version,  ///< L8: digests of different versions are compared
   appends_for_nobody,      ///< L1: entries are sent although no machine can apply them
   resets_before_repair,    ///< L9: a damaged journal is emptied, and then copied
+  names_no_predecessor,    ///< L1: the head may take an append although it has refused the one before
+  resends_behind_unknown,  ///< L1: the appends behind one with an unknown outcome count as refused
+  flush_misses_commit,     ///< a commit does not mark the entries as changed
 };
 
-inline constexpr std::size_t log_mutations = static_cast<std::size_t>(log_mutation::resets_before_repair) + 1;
+inline constexpr std::size_t log_mutations = static_cast<std::size_t>(log_mutation::flush_misses_commit) + 1;
 inline constexpr auto log_mutation_names = detail::enumerator_names<log_mutation, log_mutations>();
 
 using detail::mutant;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <utility>
 
 #include "artillery/error.hpp"
@@ -12,26 +13,26 @@ namespace artillery::replication::machines {
 namespace {
 
 constexpr const char* few_copies_problem = "the entry is appended, but may have fewer copies than replicas_min";
+constexpr const char* lost_entry_problem = "the chain was continued from a copy without this entry";
 
 }  // namespace
 
 void submissions::submit(ticket request, bytes entry, std::optional<time_point> deadline, const log_step& step) {
   constexpr std::size_t waiting_bytes_max = 16 * entry_size_max;
-  item next{request, std::move(entry), deadline.value_or(time_point::max())};
+  item next{request, std::move(entry), deadline.value_or(time_point::max()), step.now};
   if (next.data.size() > entry_size_max) {
     return answer(next, errc::too_large,
                   "the entry has " + std::to_string(next.data.size()) + " bytes, and the limit is " +
                       std::to_string(entry_size_max) + ": split it",
                   step);
   }
-  if (waiting_.size() + sent_.size() + placed_.size() >= step.setup.config.waiting_max ||
+  if (waiting_.size() + sent_.entries() + placed_.size() >= step.setup.config.waiting_max ||
       waiting_bytes_ >= waiting_bytes_max)
     return answer(next, errc::would_overflow,
                   "log_config::waiting_max entries, or 256 MiB, are open: wait for earlier ones", step);
   waiting_bytes_ += next.data.size();
   expires_at_ = std::min(expires_at_, next.deadline);
   waiting_.push_back(std::move(next));
-  waiting_.back().asked_at = step.now;
 }
 
 void submissions::trim(ticket request, log_append what, std::optional<time_point> deadline, const log_step& step) {
@@ -43,10 +44,12 @@ void submissions::trim(ticket request, log_append what, std::optional<time_point
 
 void submissions::cancel(ticket request) {
   std::erase_if(trims_, [request](const auto& each) { return each.second.request == request; });
-  for (std::deque<item>* list : {&waiting_, &sent_, &placed_, &held_}) {
-    const auto found = std::ranges::find(*list, request, &item::request);
-    if (found != list->end()) found->request = 0;
-  }
+  const auto cancel_in = [request](auto& list) {
+    const auto found = std::ranges::find(list, request, &item::request);
+    if (found != list.end()) found->request = 0;
+  };
+  for (std::deque<item>* list : {&waiting_, &placed_, &held_}) cancel_in(*list);
+  for (sent_append& each : sent_) cancel_in(each.entries);
   drop_answered();
 }
 
@@ -57,92 +60,101 @@ void submissions::drop_answered() {
   for (const item& each : waiting_) waiting_bytes_ += each.data.size();
 }
 
-void submissions::send(std::uint64_t count_max, log_append what, const log_step& step) {
-  if (sendable() == 0 || !step.is_due(sends_at_)) return;
-  if (count_max == 0) {
-    delay_ = "a slow machine holds the writers back: see log_status::others";
-    return;
+void submissions::send(std::uint64_t count_max, const log_append& what, const log_step& step) {
+  while (sendable() > 0 && step.is_due(sends_at_)) {
+    if (count_max == 0 && sent_.empty()) delay_ = "a slow machine holds the writers back: see log_status::others";
+    if (count_max <= sent_.entries() || !sent_.is_due(waiting_.size(), waiting_bytes_, step)) return;
+    waiting_bytes_ -= sent_.send(waiting_, count_max - sent_.entries(), what, step).size;
   }
-  // Callers that were just answered often submit again. Without this wait, they and the others would alternate for
-  // ever, with half of the entries in each append.
-  constexpr std::size_t small_append_max = std::size_t{64} << 10U;
-  if (waiting_.size() < expected_ && waiting_bytes_ < small_append_max && !step.is_due(expected_until_)) return;
-  sent_at_ = step.now;
-  std::vector<bytes> entries;
-  std::size_t size = 0;
-  time_point deadline = time_point::min();
-  while (!waiting_.empty() && entries.size() < std::min<std::uint64_t>(count_max, batch_entries_max)) {
-    item& next = waiting_.front();
-    if (!entries.empty() && size + next.data.size() > step.setup.piece_size()) break;
-    size += next.data.size();
-    deadline = std::max(deadline, next.deadline);
-    entries.push_back(next.data);
-    sent_.push_back(std::move(next));
-    waiting_.pop_front();
-  }
-  waiting_bytes_ -= size;
-  in_flight_ = what.origin.number = step.next_ticket();
-  what.packed = pack_entries(entries);
-  step.out.append(in_flight_, std::move(what), deadline == time_point::max() ? std::nullopt : std::optional{deadline});
 }
 
 void submissions::appended(ticket which, const append_outcome& outcome, const log_step& step) {
   if (auto trimmed = trims_.extract(which)) return step.out.trimmed(trimmed.mapped().request, outcome.error);
-  if (which == unconfirmed_) return confirm(outcome, step);
-  if (which != in_flight_) return;
-  if (!outcome.error) return place(outcome.first, step);
-  in_flight_ = 0;
+  sent_.note(outcome);
+  if (std::ranges::count(unconfirmed_, which) != 0) return confirm(which, !outcome.error, step);
+  sent_append* const open = sent_.find(which);
+  if (open == nullptr || open->is_confirmed) return;
+  if (outcome.error) {
+    fail(*open, outcome, step);
+  } else {
+    open->first = outcome.first;
+    open->is_confirmed = true;
+  }
+  place_committed(step);
+}
+
+void submissions::fail(sent_append& failed, const append_outcome& outcome, const log_step& step) {
+  const ticket which = failed.number;
+  if (failed.first != 0 || (outcome.error == errc::outcome_unknown && !mutant(log_mutation::repeats_unknown))) {
+    for (item& each : failed.entries)
+      answer(each, errc::outcome_unknown, failed.first != 0 ? few_copies_problem : outcome.problem, step);
+    // The head may have taken it. So each later append needs its own outcome.
+    return mutant(log_mutation::resends_behind_unknown) ? take_back(which, step) : sent_.erase(which);
+  }
   if (outcome.error == errc::busy || outcome.error == errc::timed_out || mutant(log_mutation::repeats_unknown)) {
     delay_ = outcome.problem;
     sends_at_ = step.now + std::chrono::milliseconds{20};
-    waiting_.insert(mutant(log_mutation::retry_goes_last) ? waiting_.end() : waiting_.begin(), sent_.begin(),
-                    sent_.end());
-    drop_answered();
-  } else {
-    for (item& each : sent_) answer(each, outcome.error, outcome.problem, step);
+  } else if (outcome.error != errc::future_version) {  // see `log_append::after`
+    for (item& each : failed.entries) answer(each, outcome.error, outcome.problem, step);
   }
-  sent_.clear();
+  take_back(which, step);
+}
+
+/// Queues the entries of a refused append again, and those of all later ones.
+void submissions::take_back(ticket from, const log_step& step) {
+  while (auto refused = sent_.take_newest(from)) {
+    if (refused->first != 0) {
+      for (item& each : refused->entries) answer(each, errc::outcome_unknown, lost_entry_problem, step);
+    }
+    waiting_.insert(mutant(log_mutation::retry_goes_last) ? waiting_.end() : waiting_.begin(),
+                    std::make_move_iterator(refused->entries.begin()), std::make_move_iterator(refused->entries.end()));
+  }
+  drop_answered();
 }
 
 void submissions::recognise(const batch& committed, const log_step& step) {
-  if (committed.origin == batch_origin{step.setup.submitter, in_flight_}) {
-    if (step.chain.replicas_min > 1) {
-      unconfirmed_ = in_flight_;
-      unconfirmed_from_ = committed.first();
-    }
-    return place(committed.first(), step);
+  if (committed.origin.submitter == step.setup.submitter) {
+    sent_append* const open = sent_.find(committed.origin.number);
+    if (open == nullptr) return;
+    open->first = committed.first();
+    if (step.chain.replicas_min <= 1) open->is_confirmed = true;
+    return place_committed(step);
   }
-  if (committed.origin.submitter == step.setup.submitter) return;
   const auto own = std::ranges::lower_bound(placed_, committed.first(), {}, &item::index);
   if (own != placed_.end() && committed.holds(own->index)) lose_from(own->index, step);
 }
 
-void submissions::confirm(const append_outcome& outcome, const log_step& step) {
-  unconfirmed_ = 0;
-  for (item& each : std::exchange(held_, {}))
-    outcome.error ? answer(each, errc::outcome_unknown, few_copies_problem, step)
-                  : answer(each, {}, each.problem, step, std::move(each.result));
-  for (; outcome.error && !placed_.empty() && placed_.back().index >= unconfirmed_from_; placed_.pop_back())
-    answer(placed_.back(), errc::outcome_unknown, few_copies_problem, step);
+void submissions::confirm(ticket which, bool has_copies, const log_step& step) {
+  std::erase(unconfirmed_, which);
+  if (!has_copies) {
+    for (std::deque<item>* list : {&held_, &placed_}) {
+      for (item& each : *list) {
+        if (each.append == which) answer(each, errc::outcome_unknown, few_copies_problem, step);
+      }
+    }
+    drop_answered();
+  }
+  for (; !held_.empty() && !awaits_outcome(held_.front()); held_.pop_front())
+    answer(held_.front(), {}, held_.front().problem, step, std::move(held_.front().result));
 }
 
 /// After a force, other entries may get the same indexes. Their results must not answer these.
 void submissions::lose_from(std::uint64_t index, const log_step& step) {
   for (; !placed_.empty() && placed_.back().index >= index; placed_.pop_back())
-    answer(placed_.back(), errc::outcome_unknown, "the chain was continued from a copy without this entry", step);
+    answer(placed_.back(), errc::outcome_unknown, lost_entry_problem, step);
 }
 
-void submissions::place(std::uint64_t first, const log_step& step) {
-  lose_from(first, step);
-  expected_ = waiting_.size() + sent_.size();
-  expected_until_ = step.now + std::min<duration>((step.now - sent_at_) / 3, std::chrono::milliseconds{1});
-  for (const item& each : sent_) {
-    if (each.request != 0) placed_.push_back({each.request, {}, each.deadline, first});
-    ++first;
+void submissions::place_committed(const log_step& step) {
+  while (const auto next = sent_.take_committed(waiting_.size(), step.now)) {
+    lose_from(next->first, step);
+    if (!next->is_confirmed) unconfirmed_.push_back(next->number);
+    std::uint64_t index = next->first;
+    for (const item& each : next->entries) {
+      if (each.request != 0) placed_.push_back({each.request, {}, each.deadline, each.asked_at, next->number, index});
+      ++index;
+    }
+    delay_.clear();
   }
-  sent_.clear();
-  in_flight_ = 0;
-  delay_.clear();
 }
 
 void submissions::note_results(std::uint64_t first, std::vector<bytes> results) {
@@ -171,7 +183,7 @@ void submissions::refuse(std::error_code error, const std::string& problem, cons
 void submissions::expire(const std::string& problem, const log_step& step) {
   if (!step.is_due(expires_at_)) return;
   expires_at_ = time_point::max();
-  const auto expire_in = [&](std::deque<item>& list, std::error_code error, const std::string& cause) {
+  const auto expire_in = [&](auto& list, std::error_code error, const std::string& cause) {
     for (item& each : list) {
       if (step.is_due(each.deadline)) answer(each, error, cause, step);
       if (each.request != 0) expires_at_ = std::min(expires_at_, each.deadline);
@@ -183,16 +195,18 @@ void submissions::expire(const std::string& problem, const log_step& step) {
   const std::string silence = step.chain.epoch != 0 && step.chain.replicas.size() < step.chain.replicas_min
                                   ? "the chain has fewer replicas than replicas_min: start another node"
                                   : "the chain did not answer in time: see the status of the node";
-  expire_in(sent_, errc::outcome_unknown, delay_.empty() ? silence : delay_);
+  for (sent_append& each : sent_) expire_in(each.entries, errc::outcome_unknown, delay_.empty() ? silence : delay_);
   const std::string& known = delay_.empty() ? problem : delay_;
   expire_in(waiting_, errc::timed_out, known.empty() ? silence : known);
   drop_answered();
 }
 
 void submissions::stop(const log_step& step) {
-  if (unconfirmed_ != 0) confirm({.error = errc::not_running}, step);
+  while (!unconfirmed_.empty()) confirm(unconfirmed_.front(), false, step);
   skip_to(UINT64_MAX, "the log has ended", step);
-  for (item& each : sent_) answer(each, errc::outcome_unknown, {}, step);
+  for (sent_append& open : sent_) {
+    for (item& each : open.entries) answer(each, errc::outcome_unknown, {}, step);
+  }
   refuse(errc::not_running, {}, step);
   for (const auto& [which, each] : std::exchange(trims_, {})) step.out.trimmed(each.request, errc::outcome_unknown);
 }
@@ -201,8 +215,9 @@ void submissions::answer(item& one, std::error_code error, const std::string& pr
                          std::optional<bytes> result) {
   const ticket request = std::exchange(one.request, 0);
   if (request == 0) return;
-  if (!error && unconfirmed_ != 0 && one.index >= unconfirmed_from_)
-    return held_.push_back({request, {}, one.deadline, one.index, std::move(result), problem, one.asked_at});
+  if (!error && awaits_outcome(one))
+    return held_.push_back(
+        {request, {}, one.deadline, one.asked_at, one.append, one.index, std::move(result), problem});
   if (!error) timeouts_.reset();
   if (error == errc::timed_out || error == errc::outcome_unknown) timeouts_.on_timeout(one.asked_at, step.now);
   step.out.submitted(request, error, {one.index, std::move(result), problem});

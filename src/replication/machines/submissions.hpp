@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "replication/client/timeout_streak.hpp"
+#include "replication/machines/append_pipeline.hpp"
 #include "replication/machines/log_effects.hpp"
 
 namespace artillery::replication::machines {
@@ -20,8 +21,8 @@ public:
   void submit(ticket request, bytes entry, std::optional<time_point> deadline, const log_step& step);
   void trim(ticket request, log_append what, std::optional<time_point> deadline, const log_step& step);
   void cancel(ticket request);
-  /// Sends at most so many of the waiting entries, unless an append is in flight. `what` lacks only them.
-  void send(std::uint64_t count_max, log_append what, const log_step& step);
+  /// Sends waiting entries, until at most `count_max` are in flight. `what` lacks only them.
+  void send(std::uint64_t count_max, const log_append& what, const log_step& step);
   /// Names the cause for which nothing is sent now.
   void hold(const char* cause) { delay_ = cause; }
   void appended(ticket which, const append_outcome& outcome, const log_step& step);
@@ -41,7 +42,10 @@ public:
 
   /// Returns the number of entries that could be sent now.
   [[nodiscard]] std::size_t sendable() const noexcept {
-    return in_flight_ == 0 && unconfirmed_ == 0 ? waiting_.size() : 0;
+    return sent_.has_room(unconfirmed_.size()) ? waiting_.size() : 0;
+  }
+  [[nodiscard]] bool empty() const noexcept {
+    return waiting_.empty() && sent_.empty() && placed_.empty() && held_.empty() && trims_.empty();
   }
   /// Returns the index of the newest entry that is known to be appended, and not complete; otherwise 0.
   [[nodiscard]] std::uint64_t newest() const noexcept { return placed_.empty() ? 0 : placed_.back().index; }
@@ -52,22 +56,19 @@ public:
   [[nodiscard]] const timeout_streak& timeouts() const noexcept { return timeouts_; }
 
 private:
-  struct item {
-    ticket request = 0;  // 0: answered
-    bytes data;
-    time_point deadline;
-    std::uint64_t index = 0;
-    std::optional<bytes> result{};
-    std::string problem{};
-    time_point asked_at{};
-  };
+  using item = submitted_entry;
   struct open_trim {
     ticket request = 0;
     std::uint64_t before = 0;
   };
 
-  void place(std::uint64_t first, const log_step& step);
-  void confirm(const append_outcome& outcome, const log_step& step);
+  void place_committed(const log_step& step);
+  void fail(sent_append& failed, const append_outcome& outcome, const log_step& step);
+  void take_back(ticket from, const log_step& step);
+  void confirm(ticket which, bool has_copies, const log_step& step);
+  [[nodiscard]] bool awaits_outcome(const item& one) const noexcept {
+    return !unconfirmed_.empty() && one.append >= unconfirmed_.front();
+  }
   void lose_from(std::uint64_t index, const log_step& step);
   void drop_answered();
   void answer(item& one, std::error_code error, const std::string& problem, const log_step& step,
@@ -75,18 +76,13 @@ private:
 
   std::deque<item> waiting_;
   std::size_t waiting_bytes_ = 0;
-  std::deque<item> sent_;
+  append_pipeline sent_;
   std::deque<item> placed_;
-  ticket in_flight_ = 0;  // also the number of its origin
   // A chain below `replicas_min` commits what is in flight. So only the outcome of an append shows that it has its
   // copies.
-  ticket unconfirmed_ = 0;              // an append that is committed, and has no outcome yet
-  std::uint64_t unconfirmed_from_ = 0;  // its first index
-  std::deque<item> held_;               // its entries that wait only for that outcome
+  std::vector<ticket> unconfirmed_;  // appends that are committed, and have no outcome yet; oldest first
+  std::deque<item> held_;            // entries that wait only for these outcomes
   time_point sends_at_ = time_point::min();
-  time_point sent_at_{};
-  std::size_t expected_ = 0;  // entries that were sent or waited when the last append ended
-  time_point expected_until_{};
   time_point expires_at_ = time_point::max();  // no deadline is earlier
   std::string delay_;                          // why entries wait
   std::map<ticket, open_trim> trims_;          // by their appends

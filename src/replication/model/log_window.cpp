@@ -1,6 +1,7 @@
 #include "replication/model/log_window.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <limits>
@@ -32,12 +33,54 @@ constexpr std::size_t packed_size_max = 2 * entry_size_max;
 constexpr std::size_t epoch_starts_max = 1024;
 constexpr std::size_t epoch_start_size = 2 * sizeof(std::uint64_t);
 
-bytes encode_window_bounds(const machines::window_bounds& bounds) {
+/// L1: the newest append of each recent submitter, newest first. They follow the bounds in their row. Release 0.3 drops
+/// them. A missing one only causes a refusal, after which its node sends the entries again.
+class recent_origins {
+public:
+  static constexpr std::size_t count_max = 8;
+
+  explicit recent_origins(reader& in) noexcept : count_{in.left() == 0 ? 0 : in.take_count(count_max, 1)} {
+    for (std::size_t i = 0; i < count_; ++i) all_[i] = {in.take<std::uint64_t>(), in.take_varint()};
+    if (in.failed()) count_ = 0;
+  }
+  void encode(detail::direct_writer& out) const noexcept {
+    out.put_varint(count_);
+    for (std::size_t i = 0; i < count_; ++i) out.put_u64(all_[i].submitter).put_varint(all_[i].number);
+  }
+  [[nodiscard]] bool contains(const machines::batch_origin& origin) const noexcept {
+    return std::count(all_.data(), all_.data() + count_, origin) != 0;
+  }
+  void add(const machines::batch_origin& newest) noexcept {
+    machines::batch_origin displaced = newest;
+    for (std::size_t i = 0; i < count_; ++i) {
+      std::swap(displaced, all_[i]);
+      if (displaced.submitter == newest.submitter) return;
+    }
+    if (count_ < count_max) all_[count_++] = displaced;
+  }
+
+private:
+  std::array<machines::batch_origin, count_max> all_{};
+  std::size_t count_;
+};
+
+std::optional<machines::window_bounds> take_window_bounds(reader& body) noexcept {
+  machines::window_bounds row;
+  row.last.log = body.take<std::uint64_t>();
+  for (std::uint64_t* each : {&row.last.epoch, &row.last.index, &row.first, &row.weight, &row.batches, &row.kept_from})
+    *each = body.take_varint();
+  row.has_machines = body.take<bool>();
+  return body.failed() || row.first == 0 || row.first > row.last.index + 1 ? std::nullopt : std::optional{row};
+}
+
+bytes encode_window_bounds(const machines::window_bounds& bounds, const recent_origins& origins) {
   std::vector<std::byte> row;
-  detail::direct_writer out{row, 8 * varint_size_max};
+  detail::direct_writer out{row, (9 + 2 * recent_origins::count_max) * varint_size_max};
   out.put_u64(bounds.last.log).put_varint(bounds.last.epoch).put_varint(bounds.last.index);
   out.put_varint(bounds.first).put_varint(bounds.weight).put_varint(bounds.batches).put_varint(bounds.kept_from);
-  out.put(static_cast<std::uint8_t>(bounds.has_machines)).finish();
+  out.put(static_cast<std::uint8_t>(bounds.has_machines));
+  origins.encode(out);
+  out.finish();
   return bytes::copy(row);
 }
 
@@ -169,19 +212,14 @@ void look_up_batches(const machines::window_query& asked, const machines::window
 /// Later releases may append fields.
 std::optional<machines::window_bounds> decode_window_bounds(bytes_view in) noexcept {
   reader body{in};
-  machines::window_bounds row;
-  row.last.log = body.take<std::uint64_t>();
-  for (std::uint64_t* each : {&row.last.epoch, &row.last.index, &row.first, &row.weight, &row.batches, &row.kept_from})
-    *each = body.take_varint();
-  row.has_machines = body.take<bool>();
-  return body.failed() || row.first == 0 || row.first > row.last.index + 1 ? std::nullopt : std::optional{row};
+  return take_window_bounds(body);
 }
 
 machines::append_outcome append_outcome_of(const bytes& outcome) {
   auto decoded = decode_outcome(outcome);
   if (decoded && decoded->refusal) return {decoded->refusal.error, std::move(decoded->refusal.text)};
   if (!decoded || decoded->numbers.empty()) return {errc::outcome_unknown, "the answer of the head is malformed"};
-  return {.first = static_cast<std::uint64_t>(decoded->numbers.front())};
+  return {.first = static_cast<std::uint64_t>(decoded->numbers.front()), .checks_order = decoded->numbers.size() > 1};
 }
 
 machines::append_outcome append_outcome_of(std::error_code error) {
@@ -228,17 +266,22 @@ objection objection_to_release(const node_id& older) {
 
 plan_outcome append_to_window(const machines::log_append& plan, const head_state& on, record& into) {
   const stored row = on.objects.fetch(window_bounds_key);
-  auto bounds = row.value ? decode_window_bounds(*row.value) : machines::window_bounds{};
+  reader fields{row.value ? row.value->view() : bytes_view{}};
+  auto bounds = row.value ? take_window_bounds(fields) : machines::window_bounds{};
   if (!bounds) throw_damaged_window("the bounds");
   expect_no(check_log_append(plan, *bounds));
+  recent_origins origins{fields};
+  if (plan.after != 0 && !origins.contains({plan.origin.submitter, plan.after}))
+    throw plan_refused{{errc::future_version, "the head has not taken the previous append: send both again"}};
   constexpr std::size_t usual_effects = 4;
   into.effects.reserve(usual_effects);
   erase_stored_batches(plan, on, *bounds, into);
-  plan_outcome outcome{.numbers = {static_cast<std::int64_t>(bounds->last.index + 1)}};
+  plan_outcome outcome{.numbers = {static_cast<std::int64_t>(bounds->last.index + 1), 1}};  // 1: `checks_order`
   if (!plan.packed.empty()) outcome.refusal = put_next_batch(plan, on, *bounds, into);
+  if (!plan.packed.empty() && !outcome.refusal) origins.add(plan.origin);
   const bool trims = !outcome.refusal && plan.kept_from > bounds->kept_from;
   if (trims) bounds->kept_from = plan.kept_from;
-  if (trims || !into.effects.empty()) put_window_row(window_bounds_key, encode_window_bounds(*bounds), into);
+  if (trims || !into.effects.empty()) put_window_row(window_bounds_key, encode_window_bounds(*bounds, origins), into);
   return outcome;
 }
 

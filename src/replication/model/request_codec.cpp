@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "replication/model/model_fields.hpp"
 #include "replication/model/request.hpp"
@@ -16,6 +17,10 @@ constexpr std::array outcome_errors{errc::invalid_argument,      errc::too_large
                                     errc::invalid_configuration, errc::future_version,  errc::busy,
                                     errc::unsupported_version,   errc::store_failed,    errc::cross_slot};
 constexpr std::uint8_t log_append_kind = 9;
+/// `log_append::after` is sent as a `kept_from` beyond any log. So a head of release 0.3 refuses the append by a
+/// record, which holds for all attempts (R10). If it could not decode the plan, the outcome after a failover would be
+/// unknown.
+constexpr std::uint64_t predecessor_offset = std::uint64_t{1} << 63U;
 constexpr std::size_t usual_plan_size = 1000;
 constexpr std::size_t problem_size_max = 1000;
 constexpr std::size_t command_name_size_max = 255;
@@ -144,13 +149,15 @@ bytes plan_with_kind(std::size_t kind, const machines::log_append& plan) {
   std::vector<std::byte> start;
   detail::direct_writer out{start, 9 * varint_size_max};
   out.put(static_cast<std::uint8_t>(kind)).put(static_cast<std::uint8_t>(plan.has_machines));
-  for (const std::uint64_t each : {plan.log, plan.origin.submitter, plan.origin.number, plan.kept_from, plan.stored,
-                                   plan.stored_in, plan.kept_weight})
+  const std::uint64_t kept_from = plan.after == 0 ? plan.kept_from : predecessor_offset + plan.after;
+  for (const std::uint64_t each :
+       {plan.log, plan.origin.submitter, plan.origin.number, kept_from, plan.stored, plan.stored_in, plan.kept_weight})
     out.put_varint(each);
   out.put_varint(plan.packed.size()).finish();
   const std::size_t size = start.size() + plan.packed.size();
   bytes_buffer whole{size};
-  std::ranges::copy(plan.packed.view(), std::ranges::copy(start, whole.data()).out);
+  // With g++ 12, `std::ranges::copy` would copy byte by byte.
+  std::copy_n(plan.packed.view().data(), plan.packed.size(), std::copy_n(start.data(), start.size(), whole.data()));
   return std::move(whole).freeze(size);
 }
 
@@ -160,6 +167,8 @@ machines::log_append take_log_append(reader& in, const bytes& whole) noexcept {
                               &plan.stored_in, &plan.kept_weight})
     *each = in.take_varint();
   plan.packed = take_slice(in, whole, in.left());
+  if (!plan.packed.empty() && plan.kept_from > predecessor_offset)
+    plan.after = std::exchange(plan.kept_from, 0) - predecessor_offset;
   return plan;
 }
 

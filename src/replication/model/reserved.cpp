@@ -43,9 +43,9 @@ bytes row_of(const Write& write) {
 bytes reserved_key(reserved_kind kind, std::string_view rest) {
   const std::size_t size = reserved_prefix.size() + 1 + rest.size();
   bytes_buffer key{size};
-  std::byte* const kind_at = std::ranges::copy(as_bytes(reserved_prefix), key.data()).out;
+  std::byte* const kind_at = std::copy_n(as_bytes(reserved_prefix).data(), reserved_prefix.size(), key.data());
   *kind_at = static_cast<std::byte>(kind);
-  std::ranges::copy(as_bytes(rest), kind_at + 1);
+  std::copy_n(as_bytes(rest).data(), rest.size(), kind_at + 1);
   return std::move(key).freeze(size);
 }
 
