@@ -22,6 +22,7 @@ public:
   /// Ends those that have passed or expired. `applied`: nothing while the state may not be read.
   void flush(std::optional<std::uint64_t> applied, const log_step& step);
   void fail(std::error_code error, const log_step& step);
+  [[nodiscard]] bool empty() const noexcept { return waiting_.empty(); }
 
 private:
   struct waiting {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <chrono>
+#include <utility>
 
 #include "replication/machines/mutant.hpp"
 
@@ -13,11 +14,12 @@ std::uint64_t compaction::base(const applier& machine, const local_log& log, con
   return machine.synced().value_or(log.usable_snapshot().value_or(snapshot_info{}).at.index);
 }
 
-void compaction::measured(const disk_usage& disk, const local_log& log) noexcept {
+bool compaction::measured(const disk_usage& disk, const local_log& log) noexcept {
   const std::uint64_t snapshot = log.usable_snapshot().value_or(snapshot_info{}).size;
   const std::uint64_t margin = disk.margin_with(log.stored().journal_bytes + snapshot + disk.others.used);
   const std::uint64_t kept = disk.others.unwritten + std::max(snapshot, disk.others.largest_copy) + 2 * margin;
-  room_ = std::bit_floor(excess_of(disk.free, kept));
+  const std::uint64_t room = std::bit_floor(excess_of(disk.free, kept));
+  return std::exchange(room_, room) != room;
 }
 
 space_claim compaction::claim(const applier& machine, const local_log& log) noexcept {

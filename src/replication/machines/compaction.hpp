@@ -26,8 +26,9 @@ public:
   /// Deletes the entries before this one.
   void trim(disk::trim what, local_log& log, const log_step& step);
 
-  /// Takes the state of the space budget. The journal shrinks with the room that is left.
-  void measured(const disk_usage& disk, const local_log& log) noexcept;
+  /// Takes the state of the space budget. The journal shrinks with the room that is left. Returns whether that has
+  /// changed.
+  bool measured(const disk_usage& disk, const local_log& log) noexcept;
   [[nodiscard]] static space_claim claim(const applier& machine, const local_log& log) noexcept;
 
   /// Returns the newest entry that the machine does not need after a power cut.

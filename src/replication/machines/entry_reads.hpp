@@ -19,6 +19,7 @@ public:
   void flush(std::uint64_t first, bool is_repair_stuck, const local_log& log, const log_step& step);
   void on_read(ticket which, const disk_result& result, const log_step& step);
   void fail(std::error_code error, const log_step& step);
+  [[nodiscard]] bool empty() const noexcept { return waiting_.empty(); }
 
 private:
   struct waiting {

@@ -35,6 +35,7 @@ public:
     is_poll_outdated_ = polling_ != 0;
     machine_checked_in_ = 0;
   }
+  [[nodiscard]] bool is_poll(ticket which) const noexcept { return which == polling_; }
   [[nodiscard]] bool is_checking_again() const noexcept { return is_checking_again_; }
 
   [[nodiscard]] const window_bounds& bounds() const noexcept { return bounds_; }

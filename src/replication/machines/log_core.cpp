@@ -70,6 +70,7 @@ void log_core::submit(ticket request, bytes entry, std::optional<time_point> dea
 void log_core::trim(ticket request, std::uint64_t before, std::optional<time_point> deadline,
                     const log_context& given) {
   if (setup_.has_machine) return given.out.trimmed(request, errc::invalid_argument);
+  mark_all_changed();
   peers_.follow_view(make_step(given));
   log_append what = next_append(own_report());
   what.kept_from = before;
@@ -102,11 +103,13 @@ void log_core::stop(const log_context& given) {
 // --- the chain and the other nodes ---
 
 void log_core::set_chain(chain_facts facts) {
+  mark_all_changed();
   if (facts.epoch != chain_.epoch) older_release_.clear();
   chain_ = std::move(facts);
 }
 
 void log_core::committed(const window_bounds& bounds, const std::optional<batch>& appended, const log_context& given) {
+  if (!mutant(log_mutation::flush_misses_commit)) entries_.has_changed = true;
   older_release_.clear();
   follower_.note(bounds);
   if (follower_.checked_in() != 0) check_kind(bounds);
@@ -114,6 +117,7 @@ void log_core::committed(const window_bounds& bounds, const std::optional<batch>
 }
 
 void log_core::appended(ticket which, const append_outcome& outcome, const log_context& given) {
+  entries_.has_changed = true;
   const bool was_relief = relief_.finished(which);
   // Only a replica is notified when the window shrinks.
   if (outcome.error == errc::store_full || (was_relief && !peers_.is_at_replica())) follower_.doubt();
@@ -131,6 +135,8 @@ void log_core::appended(ticket which, const append_outcome& outcome, const log_c
 
 void log_core::queried(ticket which, std::error_code error, const window_page& page, const log_context& given) {
   const log_step step = make_step(given);
+  entries_.has_changed = true;
+  if (follower_.is_poll(which)) mark_all_changed();
   const position asked = follower_.answered(which, error, page, step);
   barriers_.answered(which, error ? std::nullopt : std::optional{page.bounds.last.index}, step.now);
   damage_.on_batches(which, page.batches, step);
@@ -167,6 +173,7 @@ void log_core::take(const batch& next, const log_step& step) {
 }
 
 void log_core::called(std::uint64_t caller, const bytes& request, const log_context& given) {
+  mark_all_changed();
   const machine_report own = own_report();
   peer_message message = receive(request, own, given.now).value_or(peer_message{});
   const bool is_doubtful = digests_.is_contested() || applier_.outvoted_at() != 0;
@@ -180,6 +187,7 @@ void log_core::called(std::uint64_t caller, const bytes& request, const log_cont
 
 void log_core::call_ended(ticket which, std::error_code error, const bytes& answer, const log_context& given) {
   const log_step step = make_step(given);
+  mark_all_changed();
   const std::optional<peer_message> reply = error ? std::nullopt : receive(answer, own_report(), step.now);
   const std::uint64_t before = log_.end().index;
   for (std::size_t i = 0; reply && i < reply->batches.size(); ++i) take(reply->batches[i], step);
@@ -206,6 +214,7 @@ std::optional<peer_message> log_core::receive(const bytes& encoded, const machin
 
 void log_core::finished(ticket which, const disk_result& result, const log_context& given) {
   const log_step step = make_step(given);
+  mark_all_changed();
   log_.finished(which, result, step);
   if (!log_.is_open()) ending_ = {result.error, result.problem};
   applier_.on_read(which, result, log_, step.now);
@@ -219,6 +228,8 @@ void log_core::finished(ticket which, const disk_result& result, const log_conte
 void log_core::finished(machine_result result, const log_context& given) {
   const log_step step = make_step(given);
   const std::uint64_t next = applier_.applied() + 1;
+  entries_.has_changed = true;
+  if (result.of != machine_job::kind::apply) mark_all_changed();
   applier_.finished(result, log_, step);
   if (result.error == errc::foreign_data) ending_ = {result.error, result.problem};
   if (result.of == machine_job::kind::write_snapshot) compaction_.snapshot_written(result, log_, step.now);
@@ -235,36 +246,77 @@ void log_core::finished(machine_result result, const log_context& given) {
 
 // --- decisions ---
 
+std::optional<log_step> log_core::begin(flush_part& part, const log_context& given) noexcept {
+  if (!part.has_changed && given.now < part.wakes_at) return std::nullopt;
+  part = {.has_changed = false};
+  return log_step{given, setup_, chain_, last_ticket_, part.wakes_at};
+}
+
+/// Whether new entries cannot affect the upkeep: nothing is being compared, repaired or backed up.
+bool log_core::is_steady() const {
+  const std::uint64_t last = log_.end().index;
+  return works() && state() == machine_state::complete && problem().empty() && !holds_files_ && applied() > 0 &&
+         own_index() == last && last + 1 >= std::max(follower_.bounds().first, follower_.bounds().kept_from) &&
+         !repair_.download().is_active() && !peers_.is_any_comparing();
+}
+
 void log_core::flush(const log_context& given) {
   wakes_at_ = time_point::max();
   const log_step step = make_step(given);
-  if (!ending_) tend_failure(step);
+  if (!submissions_.empty() || !barriers_.empty() || !reads_.empty() || holds_files_) pace_.note_caller(step.now);
+  const bool was_steady = is_steady();
+  if (!was_steady) mark_all_changed();
+  const std::optional<log_step> upkeep = begin(upkeep_, given);
+  if (upkeep && !ending_) tend_failure(*upkeep);
   if (ending_) {
     facts_ = {.has_entries = facts_.has_entries};
     return;
   }
-  peers_.follow_view(step);
-  if (log_.is_open()) tend_copy(step);
-  const machine_report own = own_report();
-  if (has_started()) catch_up(own, step);
-  log_.flush(applied(), step);
-  watch_blockage(step);
-  serve_calls(own, step);
+  if (pace_.update(log_.end().index, step) || upkeep) entries_.has_changed = true;
+  if (const auto entries = begin(entries_, given)) {
+    flush_entries(*entries, upkeep);
+    if (!was_steady || !is_steady()) mark_all_changed();
+  }
+  serve_calls(own_, step);
   if (backup_.is_asked()) {
-    const bool may_wait = own.state == machine_state::complete && compaction_.problem().empty();
+    const bool may_wait = own_.state == machine_state::complete && compaction_.problem().empty();
     backup_.flush(held_files(), log_.stored(), may_wait ? std::nullopt : std::optional{problem()}, step);
   }
-  peers_.flush(own, step);
+  peers_.flush(own_, step);
   if (setup_.has_machine) lag_.update(applied(), follower_.bounds().last.index, step.now);
+}
+
+/// `upkeep`: set if that part runs, too.
+void log_core::flush_entries(const log_step& step, const std::optional<log_step>& upkeep) {
+  if (upkeep) peers_.follow_view(*upkeep);
+  if (upkeep && log_.is_open() && setup_.has_machine) compare_digests(*upkeep);
+  if (log_.is_open()) tend_copy(step);
+  own_ = own_report();
+  if (has_started()) {
+    const std::uint64_t next = takes_entries() ? log_.end().index + 1 : 0;
+    follower_.poll_window(own_position(), applier_.unchecked_position(), next, step);
+    if (upkeep) catch_up(own_, *upkeep);
+  }
+  log_.flush(applied(), step);
+  watch_blockage(step);
   facts_.stored = stored_position();
   facts_.has_entries = own_position().index > 0;
-  facts_.is_unfit = fitness_.judge_unfit(has_stopped(), own.state, step);
+  facts_.is_unfit = fitness_.judge_unfit(has_stopped(), own_.state, step);
   facts_.complete_others = peers_.complete_others(chain_);
   facts_.counted_in = chain_.epoch;
   if (problem() == reported_) return;
   reported_ = problem();
   step.out.report(reported_.empty() ? log_level::info : log_level::warning,
                   reported_.empty() ? "the log's last problem is over" : reported_);
+}
+
+void log_core::compare_digests(const log_step& step) {
+  if (follower_.checked_in() != 0 && !follower_.is_checking_again()) applier_.accept_history();
+  if (const std::uint64_t index = digests_.flush(applier_, follower_, peers_, step)) {
+    applier_.outvote(index, log_);
+    digests_ = {};
+  }
+  if (works()) initial_.flush(applier_, log_.stored(), peers_, step);
 }
 
 void log_core::tend_copy(const log_step& step) {
@@ -275,12 +327,6 @@ void log_core::tend_copy(const log_step& step) {
     if (is_checked && !holds_files_) compaction_.trim({follower_.bounds().kept_from, 0}, log_, step);
     return;
   }
-  if (is_checked && !follower_.is_checking_again()) applier_.accept_history();
-  if (const std::uint64_t index = digests_.flush(applier_, follower_, peers_, step)) {
-    applier_.outvote(index, log_);
-    digests_ = {};
-  }
-  if (works()) initial_.flush(applier_, log_.stored(), peers_, step);
   file_demand demand = donor_.demand(step);
   demand.entries_from = peers_.oldest_needed(log_.stored().first);
   demand.is_backup = holds_files_;
@@ -288,7 +334,9 @@ void log_core::tend_copy(const log_step& step) {
   const bool is_trusted = digests_.is_confirmed() || (log_.may_be_full() && !is_wrong());
   if (is_checked && is_trusted && !repair_.download().is_active() && applied() <= log_.end().index)
     compaction_.flush(demand, applier_, log_, step);
-  applier_.flush(log_, step, digests_.demand());
+  digest_demand paced = digests_.demand();
+  if (pace_.released() < log_.end().index) paced.applies_to = std::min(paced.applies_to, pace_.released());
+  applier_.flush(log_, step, paced);
   fitness_.judge_speed(applier_, follower_.newest(), peers_, chain_);
   applier_.update_credit(state() == machine_state::complete, follower_.newest(), log_, step);
 }
@@ -326,10 +374,9 @@ void log_core::watch_blockage(const log_step& step) {
   facts_.is_blocked = is_halted || cannot_write || (has_stopped() && is_far_ahead_of_machine());
 }
 
-/// Gets what this node lacks: from the window, from another node's journal, or as a snapshot.
+/// Gets what this node lacks and the window no longer has: from another node's journal, or as a snapshot.
 void log_core::catch_up(const machine_report& own, const log_step& step) {
   const std::uint64_t next = log_.end().index + 1;
-  follower_.poll_window(own_position(), applier_.unchecked_position(), takes_entries() ? next : 0, step);
   if (follower_.checked_in() == 0 || log_.is_being_replaced()) return;
   if (const auto at = new_beginning()) {
     // Only a state that is not in doubt may take the place of the journal.
@@ -410,7 +457,8 @@ log_append log_core::next_append(const machine_report& own) const {
 }
 
 std::optional<time_point> log_core::next_deadline() const noexcept {
-  return wakes_at_ == time_point::max() ? std::nullopt : std::optional{wakes_at_};
+  const time_point next = std::min({wakes_at_, entries_.wakes_at, upkeep_.wakes_at});
+  return ending_ || next == time_point::max() ? std::nullopt : std::optional{next};
 }
 
 // --- the state ---

@@ -9,6 +9,7 @@
 
 #include "replication/machines/applier.hpp"
 #include "replication/machines/apply_lag.hpp"
+#include "replication/machines/apply_pace.hpp"
 #include "replication/machines/backup_source.hpp"
 #include "replication/machines/barriers.hpp"
 #include "replication/machines/compaction.hpp"
@@ -47,6 +48,8 @@ public:
   void barrier(ticket request, std::optional<time_point> deadline, const log_context& given);
   /// Waits until there is an entry. `from` 0 is the oldest one.
   void read(ticket request, std::uint64_t from, std::size_t bytes_max, const log_context& given);
+  /// Somebody has called `try_barrier` since the last flush.
+  void barrier_tried(time_point now) noexcept { pace_.note_caller(now); }
   /// The call gets no answer.
   void cancel(ticket request);
   /// Answers all calls. No input may follow.
@@ -67,11 +70,16 @@ public:
   void finished(ticket which, const disk_result& result, const log_context& given);
   void finished(machine_result result, const log_context& given);
   /// The machine has called `snapshot_writer::resume_applying`.
-  void snapshot_fixed() noexcept { applier_.resume(); }
+  void snapshot_fixed() noexcept {
+    applier_.resume();
+    entries_.has_changed = true;
+  }
 
   // --- the space budget ---
 
-  void measured(const disk_usage& disk) noexcept { compaction_.measured(disk, log_); }
+  void measured(const disk_usage& disk) noexcept {
+    if (compaction_.measured(disk, log_)) entries_.has_changed = true;
+  }
   [[nodiscard]] space_claim claim() const noexcept { return compaction::claim(applier_, log_); }
 
   // --- backups ---
@@ -86,8 +94,15 @@ public:
   /// The replica asks this part while the files are held. The driver takes the answer after each flush.
   [[nodiscard]] backup_source& backup() noexcept { return backup_; }
 
+  /// Runs the parts whose inputs have changed, or whose deadline has come.
   void flush(const log_context& given);
+  /// Makes the next flush run all parts.
+  void mark_all_changed() noexcept { upkeep_.has_changed = true; }
   [[nodiscard]] std::optional<time_point> next_deadline() const noexcept;
+  /// Whether the driver may keep `committed` back until any other input, or the deadline.
+  [[nodiscard]] bool defers_commits() const noexcept { return pace_.is_pausing(); }
+  /// Whether callers at this node wait for commits, or did so a moment ago.
+  [[nodiscard]] bool is_awaited() const noexcept { return pace_.is_awaited(); }
 
   /// If this is set, the driver calls `stop`.
   [[nodiscard]] const std::optional<log_ending>& ending() const noexcept { return ending_; }
@@ -101,6 +116,17 @@ public:
   [[nodiscard]] log_status status() const;
 
 private:
+  /// A part of the flush that can be skipped.
+  struct flush_part {
+    bool has_changed = true;
+    time_point wakes_at = time_point::max();
+  };
+
+  /// Returns the context for this part if it must run.
+  [[nodiscard]] std::optional<log_step> begin(flush_part& part, const log_context& given) noexcept;
+  [[nodiscard]] bool is_steady() const;
+  void flush_entries(const log_step& step, const std::optional<log_step>& upkeep);
+  void compare_digests(const log_step& step);
   [[nodiscard]] log_step make_step(const log_context& given) noexcept;
   void check_kind(const window_bounds& bounds);
   void take(const batch& next, const log_step& step);
@@ -138,7 +164,10 @@ private:
   log_setup setup_;
   chain_facts chain_;
   ticket last_ticket_ = 0;
-  time_point wakes_at_ = time_point::max();
+  time_point wakes_at_ = time_point::max();  // for the calls and the reports, which each flush serves
+  flush_part entries_;                       // journal, state machine and `own_`
+  flush_part upkeep_;                        // view, digests and repairs; it implies `entries_`
+  machine_report own_;
   bool holds_files_ = false;
   copy_facts facts_;
   std::optional<time_point> halted_since_;  // the journal cannot be continued
@@ -151,6 +180,7 @@ private:
   follower follower_;
   applier applier_;
   apply_lag lag_;
+  apply_pace pace_;
   machine_fitness fitness_;
   compaction compaction_;
   gap_repair repair_;

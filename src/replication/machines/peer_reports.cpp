@@ -130,6 +130,11 @@ bool peer_reports::can_any_apply() const {
   return std::ranges::any_of(peers_, [](const auto& each) { return each.second.report.can_apply; });
 }
 
+bool peer_reports::is_any_comparing() const {
+  return std::ranges::any_of(
+      peers_, [](const auto& each) { return each.second.report.compares_from != machine_report::no_limit; });
+}
+
 std::uint64_t peer_reports::oldest_needed(std::uint64_t first) const {
   std::uint64_t oldest = machine_report::no_limit;
   for (const auto& [node, each] : peers_) {

@@ -36,6 +36,8 @@ public:
   [[nodiscard]] std::size_t complete_others(const chain_facts& chain) const { return complete_copies({}, chain); }
   /// Whether the machine of any other node would apply a new entry.
   [[nodiscard]] bool can_any_apply() const;
+  /// Whether any other node waits for a digest.
+  [[nodiscard]] bool is_any_comparing() const;
   /// Whether each replica has answered, or had the time for it.
   [[nodiscard]] bool knows_all() const;
   /// Returns a node whose report fits, and that has checked its position in this view. They take turns, after `former`.

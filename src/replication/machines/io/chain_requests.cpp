@@ -79,6 +79,7 @@ chain_requests::chain_requests(std::weak_ptr<replica_driver> own, std::shared_pt
 
 chain_requests::~chain_requests() {
   copy_ = {};
+  is_awaited_ = false;
   if (std::exchange(is_attached_, false)) notify_replica();
 }
 
@@ -114,10 +115,17 @@ void chain_requests::set_copy(const copy_facts& facts) {
   if (std::exchange(copy_, facts) != facts && is_attached_) notify_replica();
 }
 
+void chain_requests::set_awaited(bool is_awaited) {
+  if (std::exchange(is_awaited_, is_awaited) != is_awaited && is_attached_) notify_replica();
+}
+
 void chain_requests::notify_replica() {
   const auto own = own_.lock();
   if (own == nullptr) return;
-  own->post_step([runs = is_attached_, copy = copy_](core& c, const step_context&) { c.set_log(runs, copy); });
+  own->post_step([runs = is_attached_, copy = copy_, is_awaited = is_awaited_](core& c, const step_context&) {
+    c.set_log(runs, copy);
+    c.set_log_awaited(is_awaited);
+  });
 }
 
 void chain_requests::append(ticket which, log_append what, std::optional<time_point> deadline) {

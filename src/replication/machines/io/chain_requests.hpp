@@ -29,6 +29,7 @@ public:
   /// Call this at each change, once the replica listens.
   void follow(const host_state& host);
   void set_copy(const copy_facts& facts);
+  void set_awaited(bool is_awaited);
 
   // See `log_effects`. An append waits until the chain is known.
   void append(ticket which, log_append what, std::optional<time_point> deadline);
@@ -51,6 +52,7 @@ private:
   const std::function<void(std::error_code)> client_ended_;
   std::optional<client> client_;
   bool is_attached_ = false;
+  bool is_awaited_ = false;
   bool knows_chain_ = false;
   copy_facts copy_;
   std::multimap<time_point, std::pair<ticket, log_append>> early_;  // by deadline

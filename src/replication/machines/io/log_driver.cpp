@@ -142,12 +142,15 @@ void log_driver::take_step(time_point now) {
   for (machines::log_call& each : taken_calls_) begin(each, at);
   taken_calls_.clear();
   if (!running() || ending_) return;
+  if (has_tried_barrier_ && has_tried_barrier_.exchange(false)) core_.barrier_tried(now);
   core_.measured(space_->usage());
   core_.flush(at);
   space_->claim(core_.claim());
   ending_ = core_.ending();
   applied_.publish(core_.applied_position());
   chain_->set_copy(core_.facts());
+  chain_->set_awaited(core_.is_awaited());
+  inputs_->defer_commits(core_.defers_commits());
   if (const auto answer = core_.backup().take_answer()) port_->answer_backup(*answer);
   chain_->expire(now);
   wakes_at_ = detail::earlier_of(core_.next_deadline(), chain_->next_deadline());
@@ -181,6 +184,7 @@ void log_driver::pass_on_results(std::error_code ended) {
 
 void log_driver::append(ticket which, machines::log_append what, std::optional<time_point> deadline) {
   ++appends_;
+  chain_->set_awaited(core_.is_awaited());  // before the append reaches the replica
   chain_->append(which, std::move(what), deadline);
 }
 
@@ -244,6 +248,7 @@ void log_driver::refuse_calls(std::error_code why) {
 // --- other threads ---
 
 std::optional<std::uint64_t> log_driver::try_barrier() const {
+  if (!has_tried_barrier_) has_tried_barrier_ = true;  // most readers write nothing
   const auto end = port_ == nullptr ? std::nullopt : port_->try_read_end();
   return end && applied_.equals(*end) ? std::optional{end->index} : std::nullopt;
 }
@@ -278,7 +283,7 @@ void log_driver::visit_metrics(const metric_sink& visit) const {
       counter("log.snapshots_loaded", now.snapshots_loaded, "Snapshots that this node's machine has loaded"),
       counter("log.submitted", submitted_, "Entries of this node that were acknowledged"),
       counter("log.submit_errors", submit_errors_, "Entries of this node that ended with an error"),
-      counter("log.appends", appends_, "Writes to the chain, each with all entries that waited"),
+      counter("log.appends", appends_, "Writes to the chain, each with entries that waited"),
       counter("log.waited_barriers", waited_barriers_, "Barriers that could not pass at once")};
   guard.unlock();
   for (const metric& each : all) visit(each);

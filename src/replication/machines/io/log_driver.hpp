@@ -13,6 +13,7 @@
 #include "artillery/replication/replicated_log.hpp"
 #include "net/driver.hpp"
 #include "replication/interface/io/embedding.hpp"
+#include "replication/io/inbox.hpp"
 #include "replication/machines/io/chain_requests.hpp"
 #include "replication/machines/io/log_calls.hpp"
 #include "replication/machines/io/log_threads.hpp"
@@ -94,6 +95,7 @@ private:
 
   // used on any thread
   machines::shared_position applied_;
+  mutable std::atomic<bool> has_tried_barrier_{false};  // since the last step
   std::atomic<ticket> next_call_{1};
   inbox<machines::log_call> calls_;
 

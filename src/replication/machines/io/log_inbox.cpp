@@ -4,8 +4,33 @@
 
 namespace artillery::replication::machines {
 
+void log_inbox::add(input next, bool is_commit) {
+  {
+    const std::lock_guard guard{mutex_};
+    inputs_.push_back(std::move(next));
+    if ((is_commit && defers_commits_) || std::exchange(is_wake_posted_, true)) return;
+  }
+  mailbox_->post(wake_);
+}
+
+void log_inbox::take(std::vector<input>& into) {
+  const std::lock_guard guard{mutex_};
+  is_wake_posted_ = false;
+  inputs_.swap(into);
+}
+
+void log_inbox::defer_commits(bool defers) {
+  if (defers == defers_commits_) return;
+  {
+    const std::lock_guard guard{mutex_};
+    defers_commits_ = defers;
+    if (defers || inputs_.empty()) return;
+  }
+  wake();  // a commit has arrived during the step
+}
+
 void log_inbox::committed(const window_bounds& bounds, const std::optional<batch>& appended) {
-  put([bounds, appended](log_core& to, const log_context& at) { to.committed(bounds, appended, at); });
+  add([bounds, appended](log_core& to, const log_context& at) { to.committed(bounds, appended, at); }, true);
 }
 
 void log_inbox::called(std::uint64_t caller, const bytes& request) {

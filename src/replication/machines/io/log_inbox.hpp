@@ -3,11 +3,11 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <utility>
 #include <vector>
 
 #include "net/mailbox.hpp"
-#include "replication/io/inbox.hpp"
 #include "replication/machines/io/log_listener.hpp"
 
 namespace artillery::replication::machines {
@@ -25,10 +25,11 @@ public:
   log_inbox(const net::strand& to, std::function<void()> wake)
       : mailbox_{net::mailbox::open(to)}, wake_{std::move(wake)} {}
 
-  void put(input next) {
-    if (inputs_.put(next) == inbox<input>::taken::first) mailbox_->post(wake_);
-  }
-  void take(std::vector<input>& into) { inputs_.take(into); }
+  void put(input next) { add(std::move(next), false); }
+  /// `into` must be empty; its memory is reused.
+  void take(std::vector<input>& into);
+  /// Call this after each flush: see `log_core::defers_commits`.
+  void defer_commits(bool defers);
   void close() noexcept { mailbox_->close(); }
 
   void committed(const window_bounds& bounds, const std::optional<batch>& appended) override;
@@ -39,9 +40,14 @@ public:
   void wake() override;
 
 private:
+  void add(input next, bool is_commit);
+
   const std::shared_ptr<net::mailbox> mailbox_;
   const std::function<void()> wake_;
-  inbox<input> inputs_{SIZE_MAX};
+  std::mutex mutex_;
+  std::vector<input> inputs_;
+  bool is_wake_posted_ = false;
+  bool defers_commits_ = false;  // written only on the strand
 };
 
 }  // namespace artillery::replication::machines
