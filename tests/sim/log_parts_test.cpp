@@ -63,6 +63,37 @@ struct noted_effects : log_effects {
   std::string problem;
 };
 
+/// A node whose head checks the order. It has submitted the entries 1 to `count`, which each fill an append.
+struct pipeline_scene : noted_effects {
+  explicit pipeline_scene(ticket count, bool checks_order = true) {
+    calls.submit(99, "first", {}, step());
+    send();
+    calls.appended(last, {.first = 1, .checks_order = checks_order}, step());
+    calls.complete(1, {}, step());
+    appends.clear();
+    errors.clear();
+    for (ticket i = 1; i <= count; ++i)
+      calls.submit(i, bytes{std::string(65'536, static_cast<char>('0' + i))}, {}, step());
+    send();
+  }
+  void send() {
+    now += std::chrono::milliseconds{20};
+    calls.send(100, {}, step());
+  }
+  void end(std::size_t append, const append_outcome& outcome) {
+    calls.appended(appends.at(append).origin.number, outcome, step());
+    send();
+  }
+  /// Returns the last entry of each append.
+  [[nodiscard]] std::string sent() const {
+    std::string text;
+    for (const log_append& each : appends) text += each.packed.text().back();
+    return text;
+  }
+
+  submissions calls;
+};
+
 }  // namespace
 
 TEST_CASE("a chain with an older release ends the log's calls with the remedy", "[log]") {
@@ -160,6 +191,74 @@ TEST_CASE("an append waits briefly for the callers of the last one", "[log]") {
   }
   calls.send(9, {}, out.step());
   CHECK(calls.sendable() == 0);
+}
+
+TEST_CASE("sixteen appends are in flight, and each names the one before it", "[log]") {
+  pipeline_scene node{20};
+  REQUIRE(node.appends.size() == 16);
+  CHECK(node.appends[0].after == 0);
+  node.end(0, {.first = 2, .checks_order = true});
+  REQUIRE(node.appends.size() == 17);
+  CHECK(node.appends[16].after == node.appends[15].origin.number);
+}
+
+TEST_CASE("a head of release 0.3 gets one large append at a time", "[log]") {
+  CHECK(pipeline_scene{4, false}.sent() == "4");
+}
+
+TEST_CASE("the entries behind a refused append are sent again in order, without cancelled ones", "[log]") {
+  pipeline_scene node{4};
+  const errc refusal = GENERATE(errc::busy, errc::timed_out, errc::future_version, errc::disk_full);
+  node.calls.cancel(3);
+  node.end(1, {refusal});
+  node.end(3, {errc::outcome_unknown});
+  CHECK(node.sent() == "1234");
+  node.end(0, {.first = 2, .checks_order = true});
+  CHECK(node.sent() == (refusal == errc::disk_full ? "12344" : "123424"));
+  CHECK(node.errors.size() == (refusal == errc::disk_full ? 1U : 0U));
+}
+
+TEST_CASE("an append behind an unknown outcome is sent again only if the head refuses it", "[log]") {
+  pipeline_scene node{2};
+  node.end(0, {errc::outcome_unknown});
+  CHECK(node.errors.at(1) == errc::outcome_unknown);
+  CHECK(node.sent() == "12");
+  node.end(1, {errc::future_version});
+  CHECK(node.sent() == "122");
+  CHECK(node.appends.back().after == 0);
+}
+
+TEST_CASE("with replicas_min, each committed append waits for its own outcome", "[log]") {
+  pipeline_scene node{2};
+  node.chain.replicas_min = 2;
+  for (std::size_t i = 0; i < 2; ++i)
+    node.calls.recognise({{1, 1, i + 1}, {1, 1, i + 2}, {1, node.appends[i].origin.number}, {}}, node.step());
+  node.calls.complete(3, {}, node.step());
+  CHECK(node.errors.empty());
+  node.end(1, {errc::outcome_unknown});
+  node.end(0, {.first = 2});
+  CHECK_FALSE(node.errors.at(1));
+  CHECK(node.errors.at(2) == errc::outcome_unknown);
+}
+
+TEST_CASE("a node without callers applies the first entry at once, and later ones in groups", "[log]") {
+  noted_effects out;
+  apply_pace pace;
+  CHECK(pace.update(1, out.step()));
+  CHECK_FALSE(pace.update(2, out.step()));
+  CHECK(out.wakes_at == out.now + apply_pace::interval);
+  SECTION("the pause ends") {
+    out.now = out.wakes_at;
+  }
+  SECTION("a caller arrives") {
+    pace.note_caller(out.now);
+  }
+  CHECK(pace.update(2, out.step()));
+  out.now += apply_pace::interval;
+  out.wakes_at = time_point::max();
+  CHECK_FALSE(pace.update(2, out.step()));
+  CHECK_FALSE(pace.is_pausing());
+  CHECK(out.wakes_at == time_point::max());
 }
 
 TEST_CASE("a received snapshot that the machine has passed counts as loaded", "[log]") {

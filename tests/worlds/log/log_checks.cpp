@@ -76,6 +76,38 @@ void log_checks::add_states(const logs::batch& next, hashed_state state) {
   for (const known_batch& later : values_at(batches_, place_of(next.last))) add_states(later.batch, state);
 }
 
+// --- what the logs send ---
+
+void log_checks::on_append(const logs::log_append& sent) {
+  if (sent.after == 0) return;
+  ++pipelined_.sent;
+  predecessors_[{sent.origin.submitter, sent.origin.number}] = sent.after;
+}
+
+void log_checks::on_outcome(const logs::batch_origin& of, const logs::append_outcome& outcome) {
+  if (!outcome.error || !predecessors_.contains({of.submitter, of.number})) return;
+  if (outcome.error == errc::outcome_unknown)
+    ++pipelined_.unknown;
+  else
+    ++(outcome.error == errc::future_version ? pipelined_.orphaned : pipelined_.refused);
+}
+
+/// L1: a pipeline leaves no hole, also among entries that were cancelled or have an unknown outcome.
+void log_checks::check_pipelines() {
+  std::map<place, const logs::batch*> by_end;
+  for (const auto& [before, each] : batches_) by_end.emplace(place_of(each.batch.last), &each.batch);
+  for (const auto& [before, each] : batches_) {
+    const logs::batch_origin& origin = each.batch.origin;
+    const auto named = predecessors_.find({origin.submitter, origin.number});
+    if (named == predecessors_.end()) continue;
+    auto earlier = by_end.find(before);
+    while (earlier != by_end.end() && earlier->second->origin.submitter != origin.submitter)
+      earlier = by_end.find(place_of(earlier->second->previous));
+    if (earlier != by_end.end() && earlier->second->origin.number != named->second)
+      of_nodes_.fail("entry " + std::to_string(each.batch.first()) + " was appended without its predecessor");
+  }
+}
+
 // --- what users see ---
 
 void log_checks::on_use(const machine& at) {
@@ -131,6 +163,7 @@ void log_checks::check_submissions() {
 
 void log_checks::finish() {
   check_submissions();
+  check_pipelines();
   for (const auto& [epochs, what] : suspects_) {
     if (of_nodes_.is_one_history(epochs.first, epochs.second)) of_nodes_.fail(what);
   }

@@ -29,6 +29,14 @@ public:
     std::uint64_t index = 0;
   };
 
+  /// Numbers of appends that were sent while an earlier one was in flight.
+  struct pipeline_totals {
+    std::uint64_t sent = 0;
+    std::uint64_t refused = 0;   ///< for a cause of their own
+    std::uint64_t orphaned = 0;  ///< refused since the head lacked their predecessor
+    std::uint64_t unknown = 0;
+  };
+
   explicit log_checks(node_checks& of_nodes) noexcept : of_nodes_{of_nodes} {}
 
   // --- what the chain says ---
@@ -37,6 +45,11 @@ public:
   void on_batch(const logs::batch& committed, std::uint64_t seen_in);
   void on_page(const machine& at, const logs::position& own, const logs::window_page& page);
   [[nodiscard]] const progress& newest() const noexcept { return newest_; }
+
+  // --- what the logs send ---
+  void on_append(const logs::log_append& sent);
+  void on_outcome(const logs::batch_origin& of, const logs::append_outcome& outcome);
+  [[nodiscard]] const pipeline_totals& pipelined() const noexcept { return pipelined_; }
 
   // --- what users see ---
   /// The log calls its machine, other than to start it or to load a snapshot.
@@ -77,12 +90,15 @@ private:
     suspects_.try_emplace({one, other}, what);
   }
   void check_submissions();
+  void check_pipelines();
 
   node_checks& of_nodes_;
   outage_checks outages_{of_nodes_};
   copy_checks copies_{of_nodes_};
   progress newest_;
-  std::multimap<place, known_batch> batches_;  // by the place before them
+  pipeline_totals pipelined_;
+  std::map<std::pair<std::uint64_t, std::uint64_t>, std::uint64_t> predecessors_;  // by submitter and number
+  std::multimap<place, known_batch> batches_;                                      // by the place before them
   std::multimap<place, hashed_state> ends_{
       {place{}, hashed_state{}}};  // of the batches whose predecessors are all known
   std::map<hashed_state, std::uint64_t> states_{{hashed_state{}, 0}};  // with the number of the last entry

@@ -6,6 +6,7 @@
 #include "base/assert.hpp"
 #include "node/module_configs.hpp"
 #include "replication/model/log_window.hpp"
+#include "worlds/log/flush_check.hpp"
 #include "worlds/nodes/node_process.hpp"
 
 namespace artillery::sim {
@@ -30,9 +31,7 @@ log_process::log_process(world& where, node_process& node, machine& on, log_chec
           std::ranges::count(chain_.replicas, chain_.self.id, &replication::member::id) > 0)
         checks_.copies().check_window(on_, bounds.first, epoch, world_.now());
       if (appended) checks_.on_batch(*appended, epoch);
-      node_.modules().post([this, bounds, appended] {
-        input([&](log_core& to, const log_context& at) { to.committed(bounds, appended, at); });
-      });
+      node_.modules().post([this, bounds, appended] { on_committed(bounds, appended); });
     };
     replica.on_called = [this](std::uint64_t caller, const bytes& request) {
       node_.modules().post([this, caller, request] {
@@ -48,9 +47,17 @@ log_process::log_process(world& where, node_process& node, machine& on, log_chec
 
 // --- steps ---
 
+void log_process::on_committed(const logs::window_bounds& bounds, const std::optional<logs::batch>& appended) {
+  if (has_stopped_) return;
+  deferred_commits_.emplace_back(
+      [bounds, appended](log_core& to, const log_context& at) { to.committed(bounds, appended, at); });
+  if (is_flush_posted_ || !core_.defers_commits()) input({});
+}
+
 void log_process::input(const log_input& what) {
   if (has_stopped_) return;
   follow_view();
+  for (const log_input& each : std::exchange(deferred_commits_, {})) each(core_, {world_.now(), *this});
   if (what) what(core_, {world_.now(), *this});
   if (!std::exchange(is_flush_posted_, true)) node_.modules().post([this] { flush(); });
 }
@@ -58,7 +65,12 @@ void log_process::input(const log_input& what) {
 void log_process::flush() {
   if (++steps_ > steps_max_) return checks_.fail(on_, "runs in a busy loop");
   is_flush_posted_ = false;
+  if (std::exchange(has_tried_barrier_, false)) core_.barrier_tried(world_.now());
+  constexpr std::uint64_t check_interval = 7;  // a check costs far more than a flush
+  if (const auto missed = steps_ % check_interval == 0 ? missed_by_flush(core_, world_.now()) : ""; !missed.empty())
+    checks_.fail(on_, "skips work: a whole flush has " + missed);
   core_.flush({world_.now(), *this});
+  pass_on_awaited();
   has_stopped_ = core_.ending().has_value();
   if (has_stopped_) core_.stop({world_.now(), *this});
   if (has_stopped_ || copy_ != core_.facts()) tell_replica();
@@ -102,13 +114,26 @@ void log_process::tell_replica() {
       [this](replication::core& replica, const auto&) { replica.set_log(!has_stopped_, copy_); });
 }
 
+void log_process::pass_on_awaited() {
+  if (std::exchange(is_awaited_, core_.is_awaited()) == core_.is_awaited()) return;
+  node_.modules().with_replica(
+      [this](replication::core& replica, const auto&) { replica.set_log_awaited(is_awaited_); });
+}
+
 // --- the user's calls ---
 
-void log_process::begin(const user_call& what, handler done) {
+logs::ticket log_process::begin(const user_call& what, handler done) {
   requests_.emplace(++last_request_, std::move(done));
   node_.modules().post([this, what, request = last_request_] {
     if (has_stopped_) return complete(request, {errc::not_running});
     input([&](log_core& to, const log_context& at) { what(to, request, at); });
+  });
+  return last_request_;
+}
+
+void log_process::cancel(logs::ticket request) {
+  node_.modules().post([this, request] {
+    if (requests_.erase(request) != 0) input([&](log_core& to, const log_context&) { to.cancel(request); });
   });
 }
 
@@ -118,6 +143,7 @@ void log_process::complete(logs::ticket request, const log_answer& answer) {
 }
 
 void log_process::try_barrier(const handler& done) {
+  has_tried_barrier_ = true;
   node_.modules().ask_replica(
       [](replica_program& replica, replication::request_id id, time_point now, network_effects&) {
         replica.try_read({{id, std::string{replication::window_bounds_key}}}, now);
@@ -134,6 +160,8 @@ void log_process::try_barrier(const handler& done) {
 
 void log_process::append(logs::ticket which, logs::log_append what, std::optional<time_point> deadline) {
   if (deadline) deadline = on_.clock.local(*deadline);  // the log's core runs on the true time
+  pass_on_awaited();
+  checks_.on_append(what);
   const bytes plan = replication::encode_plan(std::move(what));
   node_.call([&](client_program& client, replication::request_id id, time_point now,
                  network_effects& out) { client.execute(id, plan, deadline, now, out); },
@@ -143,6 +171,7 @@ void log_process::append(logs::ticket which, logs::log_append what, std::optiona
                    answer.error == errc::not_serving ? make_error_code(errc::timed_out) : answer.error;
                const auto outcome =
                    error ? replication::append_outcome_of(error) : replication::append_outcome_of(answer.outcome);
+               checks_.on_outcome({submitter_, which}, outcome);
                input([&](log_core& to, const log_context& at) { to.appended(which, outcome, at); });
              });
 }

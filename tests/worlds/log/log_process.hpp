@@ -34,7 +34,9 @@ public:
   virtual ~log_process() = default;
 
   /// `done` runs within a step of the core, and never after the process has ended.
-  void begin(const user_call& what, handler done);
+  logs::ticket begin(const user_call& what, handler done);
+  /// The call gets no answer, unless it has one already.
+  void cancel(logs::ticket request);
   /// "Not now" is `errc::busy`.
   void try_barrier(const handler& done);
   void end(bool loses_power) { workers_.end(loses_power); }
@@ -52,6 +54,8 @@ private:
   void watch_view();
   bool follow_view();
   void tell_replica();
+  void pass_on_awaited();
+  void on_committed(const logs::window_bounds& bounds, const std::optional<logs::batch>& appended);
   void on_page(logs::ticket which, const logs::position& own, const call_answer& answer);
   void complete(logs::ticket request, const log_answer& answer);
 
@@ -84,6 +88,9 @@ private:
   logs::chain_facts chain_;
   logs::copy_facts copy_;  // as the replica knows them
   std::uint64_t answered_in_ = 0;
+  std::vector<log_input> deferred_commits_;
+  bool is_awaited_ = false;
+  bool has_tried_barrier_ = false;
   bool is_flush_posted_ = false;
   bool has_stopped_ = false;
   std::optional<time_point> timer_;  // earliest one that is scheduled

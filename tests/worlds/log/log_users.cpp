@@ -18,16 +18,20 @@ replication::log_status log_status_at(const machine* at) {
 
 log_users::outcome log_users::submit(const machine& at, std::size_t padding) {
   auto into = std::make_shared<outcome::element_type>();
+  begin_submit(at, padding, into);
+  return into;
+}
+
+logs::ticket log_users::begin_submit(const machine& at, std::size_t padding, const outcome& into) {
   const bytes data{std::to_string(++last_number_) + std::string(padding, ' ')};
-  log_at(at)->begin(
+  return log_at(at)->begin(
       [data](auto& core, auto request, const auto& step) { core.submit(request, data, step.now + timeout, step); },
       [this, &at, into, number = last_number_](const log_answer& answer) {
-        *into = answer;
+        if (into != nullptr) *into = answer;
         if (!answer.error) ++succeeded_.entries;
         checks_.outages().on_result(at, outage_checks::call::entry, answer.error);
         checks_.on_submitted(log_at(at)->submitter(), number, answer.error, answer.result);
       });
-  return into;
 }
 
 log_users::outcome log_users::barrier(const machine& at) {

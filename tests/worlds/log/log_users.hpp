@@ -29,6 +29,8 @@ public:
   explicit log_users(log_checks& checks) noexcept : checks_{checks} {}
 
   outcome submit(const machine& at, std::size_t padding = 30);
+  /// Submits an entry, and returns the ticket for `log_process::cancel`.
+  logs::ticket begin_submit(const machine& at, std::size_t padding, const outcome& into = {});
   outcome barrier(const machine& at);
   outcome try_barrier(const machine& at);
   outcome read(const machine& at, std::uint64_t from);

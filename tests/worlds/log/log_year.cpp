@@ -32,6 +32,7 @@ log_year::log_year(world& where, node_cluster& cluster, const run_options& optio
       options_{options},
       has_damage_{has_damage},
       random_{where.seed_for("log")},
+      of_pipelines_{where.seed_for("pipelines")},
       users_{cluster.checks_of_log()} {}
 
 void log_year::begin() {
@@ -42,6 +43,7 @@ void log_year::begin() {
   detail::random of_recovery{world_.seed_for("recovery")};
   for (machine* each : machines_) each->log.recovery = static_cast<recovery_kind>(of_recovery.below(3));
   next_burst();
+  if (of_pipelines_.chance(1, 2)) next_pipeline();
   if (random_.chance(3, 4)) within(10s, [this] { next_fault(); });
   if (random_.chance(1, 2) && options_.has(fault_family::crash)) interrupt_loads();
 }
@@ -68,6 +70,22 @@ void log_year::next_burst() {
   if (status.state != machine_state::complete) return;
   cluster_.checks_of_log().copies().check_recovery(at, log_at(at)->core().stored_position().value().index,
                                                    status.first);
+}
+
+/// Submits enough for several appends at once, and cancels some of the entries while they are in flight.
+void log_year::next_pipeline() {
+  if (!has_load_) return;
+  world_.schedule(world_.now() + std::chrono::milliseconds{of_pipelines_.below(4000)}, [this] { next_pipeline(); });
+  const machine& at = *machines_[static_cast<std::size_t>(of_pipelines_.below(machines_.size()))];
+  if (log_at(at) == nullptr) return;
+  for (std::uint64_t left = of_pipelines_.below(24); left > 0; --left) {
+    const logs::ticket request =
+        users_.begin_submit(at, static_cast<std::size_t>(of_pipelines_.below(at.log.config.memory_bytes / 8)));
+    if (!of_pipelines_.chance(1, 8)) continue;
+    world_.schedule(world_.now() + 1ms, [&at, request, submitter = log_at(at)->submitter()] {
+      if (log_at(at) != nullptr && log_at(at)->submitter() == submitter) log_at(at)->cancel(request);
+    });
+  }
 }
 
 void log_year::call(const machine& at) {

@@ -21,11 +21,15 @@ public:
   /// Ends the load, follows the logs' advice, and checks that they converge. `await_chain` runs after restarts.
   void settle(const std::function<void()>& await_chain);
   [[nodiscard]] const log_users::totals& succeeded() const noexcept { return users_.succeeded(); }
+  [[nodiscard]] const log_checks::pipeline_totals& pipelined() const noexcept {
+    return cluster_.checks_of_log().pipelined();
+  }
 
 private:
   void within(duration longest, std::function<void()> what);
   [[nodiscard]] machine& any_machine();
   void next_burst();
+  void next_pipeline();
   void call(const machine& at);
   void next_fault();
   void damage(machine& at);
@@ -44,6 +48,7 @@ private:
   const run_options& options_;
   bool has_damage_;
   detail::random random_;
+  detail::random of_pipelines_;
   log_users users_;
   std::vector<machine*> machines_;  // with a log
   bool has_load_ = true;

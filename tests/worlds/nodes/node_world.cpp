@@ -217,6 +217,10 @@ private:
         {"entries", log_.succeeded().entries},
         {"barriers", log_.succeeded().barriers},
         {"entries_read", log_.succeeded().entries_read},
+        {"pipelined_sent", log_.pipelined().sent},
+        {"pipelined_refused", log_.pipelined().refused},
+        {"pipelined_orphaned", log_.pipelined().orphaned},
+        {"pipelined_unknown", log_.pipelined().unknown},
         {"histories_ended", cluster_.checks().histories_ended()},
         {"alarms", cluster_.checks().alarms()}};
     for (const char* step : counted_steps) all.emplace_back(step, cluster_.count_of(step));
