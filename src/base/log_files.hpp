@@ -34,6 +34,10 @@ public:
   [[nodiscard]] virtual std::error_code create(const std::string& name, std::span<const bytes> contents) = 0;
   /// Makes `write`, `cut` and `sync` refer to an existing file.
   [[nodiscard]] virtual std::error_code use(const std::string& name) = 0;
+  /// Like `use`, for a file that is overwritten from its start, and may be renamed meanwhile. What follows the last
+  /// write is cut off when the file is closed. Fails if the file has another name, if it may be open elsewhere, or if
+  /// the file system does not overwrite in place.
+  [[nodiscard]] virtual std::error_code reuse(const std::string& name) = 0;
   /// Writes the pieces one after another, from `offset` on.
   [[nodiscard]] virtual std::error_code write(std::uint64_t offset, std::span<const bytes_view> pieces) = 0;
   /// Removes what is after the first `size` bytes.

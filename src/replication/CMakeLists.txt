@@ -6,7 +6,7 @@ artillery_library(replication
     chain/held_writes.cpp chain/known_disks.cpp chain/probe_replies.cpp chain/settings_exchange.cpp chain/versions.cpp chain/write_path.cpp
     chain/slow_notices.cpp chain/sync_meter.cpp chain/disk_space.cpp chain/space_policy.cpp
     chain/log_attachment.cpp chain/node_calls.cpp chain/series_write.cpp chain/tail_answers.cpp
-    client/client_core.cpp client/peer_table.cpp client/read_router.cpp client/request_queue.cpp client/write_router.cpp
+    client/client_core.cpp client/peer_table.cpp client/read_router.cpp client/replica_affinity.cpp client/request_queue.cpp client/write_router.cpp
     client/write_session.cpp
     interface/epochs.cpp interface/sizes.cpp interface/slowness.cpp log_format/batch.cpp
     machines/append_pipeline.cpp
@@ -59,6 +59,7 @@ artillery_library(replication
     storage/io/backup_file.cpp storage/io/backup_reader.cpp storage/io/backup_restore.cpp storage/io/chain_disk.cpp
     storage/io/interrupted_copy.cpp storage/io/log_queue.cpp storage/io/log_reader.cpp storage/io/log_writer.cpp
     storage/io/live_log.cpp storage/io/saved_data.cpp storage/io/stored_log.cpp storage/io/log_space.cpp
+    storage/io/segment_recycler.cpp
   LINKS base net)
 # This file uses the namespace `memory`, whose `record` would be ambiguous in the other files of a unity build.
 set_source_files_properties(store/memory_store.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -6,6 +6,7 @@ artillery_test(register_tests
 artillery_test(replication_tests
   SOURCES backlog_test.cpp chain_checks_test.cpp chain_seeds_test.cpp chain_test.cpp client_test.cpp space_budget_test.cpp
     client_views_test.cpp dirty_objects_test.cpp durable_chain_test.cpp failover_gap_test.cpp forwarding_test.cpp full_disks_test.cpp guarded_store_test.cpp hints_test.cpp idle_replica_test.cpp linearizability_test.cpp local_read_test.cpp lone_copies_test.cpp
+    read_router_test.cpp
     message_test.cpp missed_replicas_test.cpp paper_craq_test.cpp paper_recovery_test.cpp pause_watch_test.cpp short_leases_test.cpp plans_test.cpp replicas_min_test.cpp returning_replicas_test.cpp session_tokens_test.cpp sessions_test.cpp settings_test.cpp
     short_deadlines_test.cpp slow_learner_test.cpp slow_values_test.cpp view_seeds_test.cpp views_test.cpp watermark_queries_test.cpp write_gathering_test.cpp
     joining_under_writes_test.cpp write_throttle_test.cpp memory_budget_test.cpp log_window_test.cpp stored_size_test.cpp node_calls_test.cpp
@@ -24,10 +25,10 @@ set_source_files_properties(backlog_test.cpp chain_test.cpp client_test.cpp clie
 set_source_files_properties(branch_history_test.cpp damaged_logs_test.cpp disk_feed_test.cpp forget_view_test.cpp later_epochs_test.cpp replica_parts_test.cpp restart_election_test.cpp
     full_disks_test.cpp space_budget_test.cpp sick_replicas_test.cpp narrow_paths_test.cpp stalled_engines_test.cpp
   PROPERTIES UNITY_GROUP recovery)
-set_source_files_properties(put_series_test.cpp tail_answers_test.cpp change_history_test.cpp PROPERTIES UNITY_GROUP writes)
+set_source_files_properties(put_series_test.cpp tail_answers_test.cpp change_history_test.cpp read_router_test.cpp PROPERTIES UNITY_GROUP writes)
 set_target_properties(replication_tests PROPERTIES UNITY_BUILD_MODE GROUP)
 artillery_test(storage_tests
-  SOURCES check_store_test.cpp slow_disk_test.cpp engine_queue_test.cpp storage/backup_file_test.cpp storage/chain_disk_test.cpp storage/copies_on_disk_test.cpp storage/live_log_test.cpp storage/real_files_test.cpp storage/replay_test.cpp storage/segment_test.cpp storage/disk_copy_test.cpp storage/saved_data_test.cpp storage/saved_engine_test.cpp
+  SOURCES check_store_test.cpp slow_disk_test.cpp engine_queue_test.cpp storage/backup_file_test.cpp storage/chain_disk_test.cpp storage/copies_on_disk_test.cpp storage/live_log_test.cpp storage/real_files_test.cpp storage/replay_test.cpp storage/segment_test.cpp storage/segment_recycler_test.cpp storage/disk_copy_test.cpp storage/saved_data_test.cpp storage/saved_engine_test.cpp
     machines/check_state_machine_test.cpp machines/disk_worker_test.cpp machines/folder_files_test.cpp
     machines/machine_worker_test.cpp "${PROJECT_SOURCE_DIR}/src/sim/protocols/simulated_disk.cpp"
     trim_schedule_test.cpp

@@ -12,6 +12,7 @@
 #include "net/file/durable_file.hpp"
 #include "net/file/linux_directory.hpp"
 #include "net/file/linux_file.hpp"
+#include "net/file/linux_file_reuse.hpp"
 #include "net/file/locked_directory.hpp"
 #include "net/file/log_files.hpp"
 
@@ -46,6 +47,7 @@ public:
   std::error_code list(std::vector<file>& into) override;
   std::error_code create(const std::string& name, std::span<const bytes> contents) override;
   std::error_code use(const std::string& name) override;
+  std::error_code reuse(const std::string& name) override;
   std::error_code write(std::uint64_t offset, std::span<const bytes_view> pieces) override;
   std::error_code cut(std::uint64_t size) override;
   std::error_code sync() override;
@@ -93,7 +95,7 @@ private:
   locked_directory directory_;
   int file_ = -1;
   std::uint64_t written_ = 0;         // end of the last write
-  std::uint64_t prepared_ = 0;        // end of the zeroes after it; 0: there were none yet
+  std::uint64_t prepared_ = 0;        // end of the zeroes or old contents after it; 0: there were none yet
   std::optional<open_file> removed_;  // has no name any more
   std::uint64_t unfreed_ = 0;         // its size
 };
@@ -139,6 +141,14 @@ std::error_code linux_log_files::use(const std::string& name) {
   return file_ < 0 ? last_file_error() : std::error_code{};
 }
 
+std::error_code linux_log_files::reuse(const std::string& name) {
+  std::uint64_t size = 0;
+  if (const auto error = check_reusable(directory_.handle(), name.c_str(), size)) return error;
+  if (const auto error = use(name)) return error;
+  prepared_ = size;
+  return {};
+}
+
 /// An error is ignored: without zeroes, writes only take longer.
 void linux_log_files::prepare() {
   // One large write would make one large page in the cache, all blocks of which each sync would then examine.
@@ -168,7 +178,7 @@ std::error_code linux_log_files::write(std::uint64_t offset, std::span<const byt
 std::error_code linux_log_files::cut(std::uint64_t size) {
   ARTILLERY_FAIL_POINT("log.cut", return last_file_error());
   if (const auto error = call_whole([&] { return ::ftruncate(file_, static_cast<off_t>(size)); })) return error;
-  written_ = size;
+  written_ = written_ == 0 ? size : std::min(written_, size);
   prepared_ = size;
   return {};
 }

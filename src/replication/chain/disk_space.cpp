@@ -107,8 +107,7 @@ bool disk_space::wants_copy() const noexcept {
 bool disk_space::is_copy_due() const noexcept {
   if (!is_measured_ || is_copying_ || !fits_in(usage_.free + usage_.others.copied)) return false;
   if (!has_grown_) return is_reclaim_due_;
-  const bool is_log_long = usage_.log > usage_.copy + usage_.copy / 4 + 64 * usage_.unit;
-  if (is_log_long || is_shrink_due_ || is_reclaim_due_) return true;
+  if (usage_.is_log_long() || is_shrink_due_ || is_reclaim_due_) return true;
   // Space is short. A copy must be worth its cost, unless it may soon not fit any more.
   const bool is_last_chance = !held_.committed || usage_.free < data_bytes() + margin() / 2;
   return (is_last_chance || garbage() >= data_bytes() / 16) && is_worth_freeing(garbage());
@@ -139,7 +138,7 @@ bool disk_space::fits_in(std::uint64_t free) const noexcept {
 
 space_claim disk_space::claim() const noexcept {
   const engine_usage& own = usage_.engine;
-  return {.used = usage_.log + own.files,
+  return {.used = usage_.log + usage_.spare + own.files,
           .unwritten = own.unwritten,
           .copy = largest_copy({}),
           .copied = copied_,
@@ -194,7 +193,7 @@ void disk_space::hash(detail::state_hash& into, time_point now) const {
 }
 
 std::uint64_t disk_space::margin(const other_claims& others) const noexcept {
-  return usage_.margin_with(usage_.log + usage_.engine.files + others.used);
+  return usage_.margin_with(usage_.log + usage_.spare + usage_.engine.files + others.used);
 }
 
 std::uint64_t disk_space::largest_copy(const other_claims& others) const noexcept {

@@ -63,6 +63,8 @@ struct engine_usage {
 struct disk_usage {
   /// Free space of a disk that does not report any.
   static constexpr std::uint64_t unlimited = std::uint64_t{1} << 60U;
+  /// While a log has `spare` bytes, it is measured at least this often.
+  static constexpr duration spare_interval = std::chrono::seconds{1};
 
   std::uint64_t log = 0;           ///< all that a restart needs
   std::uint64_t copy = 0;          ///< the last complete copy or checkpoint, within the log
@@ -77,6 +79,10 @@ struct disk_usage {
   engine_usage engine{};
   other_claims others{};
   bool has_priority = false;  ///< its writes may use the room that the others keep
+  std::uint64_t spare = 0;    ///< in a recycled file, for the log to overwrite; part of neither `log` nor `free`
+
+  /// Whether the log's length alone calls for a copy.
+  [[nodiscard]] bool is_log_long() const noexcept { return log > copy + copy / 4 + 64 * unit; }
 
   /// Returns the space that stays free for erasures and sessions, if the accounts use this much.
   [[nodiscard]] std::uint64_t margin_with(std::uint64_t used) const noexcept {

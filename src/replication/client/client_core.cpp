@@ -441,7 +441,7 @@ void client_core::send_read(client_request& op, time_point now, client_effects& 
   if (op.has_answers) return end_poll(op, out);
   if (op.where.what() == routing::kind::nearest || op.where.what() == routing::kind::tagged)
     read_router_.measure_round_trips(peers_, now, out);
-  client_peer* to = read_router_.choose(op, peers_, random_);
+  client_peer* to = read_router_.choose(op, peers_, random_, now);
   if (to == nullptr) {
     requests_.park(op);
     if (read_router::is_unsupported(op, peers_)) return refuse(op, errc::unsupported_version, out);
@@ -517,6 +517,7 @@ void client_core::read_answered(client_peer& from, const bytes& frame, time_poin
   }
   if (reply->status != reply_status::ok) return refused(*op, reply->status, from, now, out);
   ++counters_.reads;
+  read_router_.on_answer(*op, from, now);
   if (op->is_strong_read()) read_timeouts_.reset();
   peers_.trust_view();
   if (reply->result.local) ++counters_.local_reads;
@@ -537,6 +538,7 @@ void client_core::query_answered(client_peer& from, const bytes& frame, time_poi
   } else {
     ++from.stream.reads_answered;
     ++counters_.reads;
+    read_router_.on_answer(*op, from, now);
     if (op->is_strong_read()) read_timeouts_.reset();
     finish(reply->request);
     out.answer_query(reply->request, std::move(reply->result));
@@ -837,7 +839,7 @@ std::uint64_t client_core::hash(time_point now) const {
   peers_.hash(into, now);
   requests_.hash(into, now);
   session_.hash(into, now);
-  read_router_.hash(into);
+  read_router_.hash(into, now);
   write_router_.hash(into, now);
   return into.value();
 }

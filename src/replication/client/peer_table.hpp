@@ -16,6 +16,15 @@
 
 namespace artillery::replication {
 
+/// How fast a replica answers reads. See `replica_affinity`.
+struct read_pace {
+  std::uint64_t answered = 0;               // the highest `client_request::place` with an answer
+  std::optional<time_point> waits_since{};  // for the next answer
+  duration latency{};                       // moving average
+  std::optional<duration> fastest{};
+  time_point measured_at = time_point::min();
+};
+
 /// A replica of the view, or a contact: a configured address that is not in the view.
 struct client_peer {
   /// What was exchanged over one stream.
@@ -30,6 +39,7 @@ struct client_peer {
     time_point part_came_at = time_point::min();  // when part of a long frame last arrived
     std::optional<time_point> pinged_at{};        // to measure the round trip
     std::optional<duration> round_trip{};
+    read_pace pace{};
   };
 
   node_id node;  // none before the view is known, and for a contact

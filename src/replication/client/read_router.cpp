@@ -31,7 +31,7 @@ client_peer* nearest_peer(const client_request& op, peer_table& peers, const cli
 
 }  // namespace
 
-client_peer* read_router::choose(const client_request& op, peer_table& peers, detail::random& random) {
+client_peer* read_router::choose(const client_request& op, peer_table& peers, detail::random& random, time_point now) {
   if (!peers.has_view()) return nullptr;
   client_peer& head = peers.replicas().front();
   if (op.only_head_knows) return can_answer(head, op) ? &head : nullptr;
@@ -39,35 +39,27 @@ client_peer* read_router::choose(const client_request& op, peer_table& peers, de
     client_peer& tail = peers.replicas().back();
     return can_answer(tail, op) ? &tail : nullptr;
   }
-  const auto usable = [&](const client_peer& each) {
+  usable_.clear();
+  for (client_peer& each : peers) {
     const bool asked_for = op.where.what() != routing::kind::replica || each.node == op.where.node();
-    return asked_for && can_answer(each, op);
-  };
-  auto count = static_cast<std::size_t>(std::count_if(peers.begin(), peers.end(), usable));
-  // Prefer another replica than last time, if there is one.
-  const client_peer* last = op.attempts > 0 && count > 1 ? peers.find(op.stream) : nullptr;
-  if (last != nullptr && usable(*last)) {
-    --count;
-  } else {
-    last = nullptr;
+    if (asked_for && can_answer(each, op)) usable_.push_back(&each);
   }
+  // Prefer another replica than last time, if there is one.
+  client_peer* const last = op.attempts > 0 && usable_.size() > 1 ? peers.find(op.stream) : nullptr;
+  std::erase(usable_, last);
+  const std::size_t count = usable_.size();
   if (count == 0) return nullptr;
   if (op.where.what() == routing::kind::nearest || op.where.what() == routing::kind::tagged)
     return nearest_peer(op, peers, last);
-  std::size_t chosen = 0;
-  if (op.where.what() == routing::kind::round_robin) {
-    chosen = next_turn_++ % count;
-  } else if (op.is_poll && op.attempts == 0) {
+  if (op.where.what() == routing::kind::round_robin) return usable_[next_turn_++ % count];
+  if (op.is_poll && op.attempts == 0) {
     if (!poll_turn_) poll_turn_ = random.next();
-    chosen = static_cast<std::size_t>(*poll_turn_ % count);
-  } else if (count > 1) {
-    chosen = static_cast<std::size_t>(random.below(count));
+    return usable_[static_cast<std::size_t>(*poll_turn_ % count)];
   }
-  for (client_peer& each : peers) {
-    if (&each == last || !usable(each)) continue;
-    if (chosen-- == 0) return &each;
-  }
-  return nullptr;
+  if (last != nullptr && !op.is_poll) affinity_.on_failure(*last, now);
+  if (count == 1) return usable_.front();
+  if (op.attempts == 0) return &affinity_.choose(usable_, random.next(), now);
+  return usable_[static_cast<std::size_t>(random.below(count))];
 }
 
 bool read_router::is_unlisted(const client_request& op, const peer_table& peers) noexcept {

@@ -107,6 +107,10 @@ std::uint64_t disk_session::synced(std::uint64_t items) {
 
 bool disk_session::expire(time_point now) {
   gathering_.expire(now);
+  if (measures_at_ && *measures_at_ <= now) {
+    measures_at_.reset();
+    measure();
+  }
   meter_.expire(disk_ == nullptr ? 0 : disk_->bytes_waiting(), now);
   publish_figures();
   if (!remark_.empty() || !meter_.begins_to_hang(hangs_after_)) return false;

@@ -59,14 +59,19 @@ public:
   }
   /// Takes the number of items on disk. Returns how many of them came from the core.
   [[nodiscard]] std::uint64_t synced(std::uint64_t items);
-  [[nodiscard]] disk_usage usage() const { return disk_->usage(); }
+  [[nodiscard]] disk_usage usage() const { return disk_ == nullptr ? disk_usage{} : disk_->usage(); }
+  /// Schedules a measurement if the log has spare bytes. An idle log then frees them.
+  void watch_spare(const disk_usage& usage, time_point now) noexcept {
+    if (usage.spare != 0 && !measures_at_) measures_at_ = now + disk_usage::spare_interval;
+  }
   void measure() {
     if (disk_ != nullptr) disk_->measure();
   }
 
   // --- health ---
   [[nodiscard]] std::optional<time_point> next_deadline() const noexcept {
-    return detail::earlier_of(meter_.next_deadline(), gathering_.next_deadline(), alarms_.next_deadline());
+    return detail::earlier_of(meter_.next_deadline(), gathering_.next_deadline(), alarms_.next_deadline(),
+                              measures_at_);
   }
   /// Returns true if the disk begins to hang. It then keeps all writes of the chain waiting, and reports no error.
   [[nodiscard]] bool expire(time_point now);
@@ -105,6 +110,7 @@ private:
   bool was_set_aside_ = false;
   std::uint64_t kept_before_ = 0;  // items that this object kept itself, before the core
   const duration hangs_after_;
+  std::optional<time_point> measures_at_;
   sync_meter meter_;
   write_gathering gathering_;
   std::uint64_t passed_on_ = 0;  // newest record that was passed on, at the head

@@ -737,6 +737,7 @@ bool replica_driver::read_log(const log_request& what) {
       self.log(batch->gap == log_gap::damaged ? log_level::warning : log_level::info,
                explain_gap(*batch, self.options_.directory));
     }
+    batch->bytes_left = excess_of(batch->bytes_left, self.disk_.usage().spare);  // it is from the sizes of files
     batch->copy_bytes = self.store_.copy_bytes();
     self.step([&](core& c, const step_context& /*at*/) { c.log_read(which, std::move(*batch)); });
   };
@@ -766,6 +767,7 @@ void replica_driver::disk_synced(std::uint64_t items) {
 /// Passes the state of the log, the engine and the budget to the core. Call this in a step.
 void replica_driver::pass_usage(time_point now) {
   disk_usage usage = space_.share(disk_.usage());
+  disk_.watch_spare(usage, now);
   usage.has_priority = has_priority_;
   engine_.add_to(usage, space_, now);
   core_.measured(usage);

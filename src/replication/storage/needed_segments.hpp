@@ -101,6 +101,14 @@ public:
                  [this](const segment& each) { return each.number > oldest_; });
     return found;
   }
+  /// Returns the number of the largest segment that is not needed, or 0.
+  [[nodiscard]] std::uint64_t largest_unneeded() const noexcept {
+    segment largest{0, 0};
+    for (const segment& each : segments_) {
+      if (each.number < oldest_ && each.size > largest.size) largest = each;
+    }
+    return largest.number;
+  }
   /// Forgets a segment that is not needed, and returns its number.
   [[nodiscard]] std::optional<std::uint64_t> take_unneeded() {
     if (segments_.empty() || segments_.front().number >= oldest_) return std::nullopt;

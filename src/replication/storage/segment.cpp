@@ -103,6 +103,17 @@ bool has_later_group(bytes_view segment, std::size_t from, std::uint64_t mark, s
   return false;
 }
 
+std::vector<std::byte> encode_end_marker(std::uint64_t mark) {
+  log_group empty;
+  const bytes_view encoded = empty.seal(mark, 0).front();
+  return {encoded.begin(), encoded.end()};
+}
+
+bool contains_mark(bytes_view part, std::uint64_t mark) noexcept {
+  const auto wanted = mark_bytes(mark);
+  return as_text(part).find(as_text(wanted)) != std::string_view::npos;
+}
+
 log_group::log_group(std::size_t expected) {
   encoded_.text.reserve(std::max(expected, group_header_size));
   encoded_.text.resize(group_header_size);

@@ -45,6 +45,9 @@ struct segment_header {
   friend bool operator==(const segment_header&, const segment_header&) = default;
 };
 
+/// Name of a former segment's file while it becomes a new one.
+inline constexpr const char* recycled_segment_name = "log-recycled.new";
+
 /// Returns the name of a segment's file.
 [[nodiscard]] std::string segment_name(std::uint64_t number);
 /// Returns the number in a segment's name. Nothing if it is another file.
@@ -69,6 +72,11 @@ struct found_group {
 /// it was synced.
 [[nodiscard]] bool has_later_group(bytes_view segment, std::size_t from, std::uint64_t mark,
                                    std::uint64_t position) noexcept;
+
+/// Returns an empty group that separates the groups of a recycled segment from its old contents. Its position is 0, so
+/// it proves no sync, and can be written with the group before it.
+[[nodiscard]] std::vector<std::byte> encode_end_marker(std::uint64_t mark);
+[[nodiscard]] bool contains_mark(bytes_view part, std::uint64_t mark) noexcept;
 
 /// Items that are written and synced together.
 class log_group {

@@ -197,6 +197,7 @@ std::error_code simulated_log_files::rename(const std::string& from, const std::
     auto moved = disk_.files.extract(from);
     moved.mapped().has_durable_name = true;
     disk_.files[to] = std::move(moved.mapped());
+    if (used_ == from) used_ = to;
   });
 }
 

@@ -120,6 +120,7 @@ public:
   std::error_code create(const std::string& name, std::span<const bytes> contents) override;
   std::error_code create_beside(const std::string& name, std::span<const bytes> contents) override;
   std::error_code use(const std::string& name) override { return disk_.begin_operation(used_ = name); }
+  std::error_code reuse(const std::string& name) override { return use(name); }
   std::error_code write(std::uint64_t offset, std::span<const bytes_view> pieces) override;
   std::error_code cut(std::uint64_t size) override { return truncate(used_, size); }
   std::error_code sync() override { return make_durable(used_); }

@@ -31,6 +31,8 @@ public:
       : files_{files}, name_{segment_name(which.first)}, size_{which.second} {
     if (decode_segment_header(load(0, segment_header_size), header_) != segment_fault::none)
       throw std::system_error{std::make_error_code(std::errc::io_error)};
+    if (header_.number != which.first)  // the file was recycled while it was being opened
+      throw std::system_error{std::make_error_code(std::errc::no_such_file_or_directory)};
   }
 
   [[nodiscard]] const segment_header& header() const noexcept { return header_; }

@@ -77,8 +77,10 @@ disk_usage log_queue::usage() const {
 }
 
 void log_queue::publish(const disk_usage& usage) {
+  writer_->recycler().review(usage);
   const std::lock_guard guard{mutex_};
   usage_ = usage;
+  usage_.spare = writer_->recycler().spare_bytes();
 }
 
 /// While a group waits for space, the reserve must not take any.
@@ -163,6 +165,7 @@ log_queue::next log_queue::write_next() {
 /// The current group could not be written, since something is used up.
 log_queue::next log_queue::wait_for_room(std::error_code error) {
   if (space_ && net::is_disk_full(error)) {
+    writer_->recycler().give_up();
     if (writer_->remove_unneeded(current_->items.size()) || space_->release(current_->items.size())) return next::step;
     publish({.log = bytes_since_copy(), .copy = copy_bytes(), .free = 0, .is_blocked = true});
     on_.measured();

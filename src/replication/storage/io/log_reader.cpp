@@ -76,6 +76,7 @@ disk_problem log_reader::find_segments() {
   }
   for (const net::log_files::file& each : files) {
     if (const auto number = segment_number(each.name)) segments_.push_back({*number, each.size, {}});
+    if (each.name == recycled_segment_name) end_.leftover.push_back(each.name);
   }
   std::sort(segments_.begin(), segments_.end(), [](const segment& a, const segment& b) { return a.number > b.number; });
   std::size_t needed = 0;
@@ -176,18 +177,37 @@ disk_problem log_reader::replay_segment(const segment& from, std::uint64_t ends_
   return end_.position == ends_before ? disk_problem{} : describe(log_fault::damaged, place(from.number, at));
 }
 
+/// Searches the rest of a segment in pieces, since the old contents of a recycled file may be large.
+disk_problem log_reader::find_mark(const segment& in, std::uint64_t from, bool& is_found) {
+  constexpr std::size_t piece_size = std::size_t{64} << 10U;
+  std::vector<std::byte> piece(piece_size + sizeof in.header.mark);
+  for (is_found = false; from < in.size && !is_found; from += piece_size) {
+    if (is_cancelled()) return cancelled_reading(path_);
+    std::size_t count = 0;
+    if (disk_problem problem = read_at(in.number, from, piece, count)) return problem;
+    is_found = contains_mark(bytes_view{piece}.first(count), in.header.mark);
+  }
+  return {};
+}
+
 /// Examines what follows the last valid group of the newest segment. If a later one is valid, that was not the last.
 disk_problem log_reader::check_end(const segment& from, std::size_t at) {
-  while (!has_read_all_) {
+  const auto next = group_at(window_, at - window_at_, from.header.mark);
+  const bool is_end_marked = next && next->items.empty();
+  bool may_have_groups = true;
+  if (is_end_marked && !has_read_all_) {
+    if (disk_problem problem = find_mark(from, at + group_header_size, may_have_groups)) return problem;
+  }
+  while (may_have_groups && !has_read_all_) {
     if (disk_problem problem = read_more(from)) return problem;
   }
   const bytes_view after = window_.view().subspan(at - window_at_);
   if (has_later_group(after, 0, from.header.mark, end_.position))
     return describe(log_fault::damaged, place(from.number, at));
-  const auto proof = group_at(after, 0, from.header.mark);
-  const auto rest = after.subspan(proof && proof->items.empty() ? proof->end : 0);
-  const bool is_free_space = std::all_of(rest.begin(), rest.end(), [](std::byte each) { return each == std::byte{0}; });
-  torn_ = is_free_space ? 0 : rest.size();
+  const auto rest = after.subspan(is_end_marked ? group_header_size : 0);
+  const bool is_unused = is_end_marked ? !contains_mark(rest, from.header.mark)
+                                       : std::ranges::all_of(rest, [](std::byte each) { return each == std::byte{0}; });
+  torn_ = is_unused ? 0 : rest.size();
   const auto last = window_.view().subspan(end_.last_at - window_at_, at - end_.last_at);
   end_.last.assign(last.begin(), last.end());
   return {};

@@ -61,6 +61,7 @@ private:
   [[nodiscard]] disk_problem read_header(segment& of);
   [[nodiscard]] disk_problem read_more(const segment& from);
   [[nodiscard]] disk_problem find_group(const segment& from, std::size_t at, std::optional<found_group>& found);
+  [[nodiscard]] disk_problem find_mark(const segment& in, std::uint64_t from, bool& is_found);
   [[nodiscard]] disk_problem check_end(const segment& from, std::size_t at);
   [[nodiscard]] disk_problem replay_segment(const segment& from, std::uint64_t ends_before, replay& into,
                                             const progress& on_progress);

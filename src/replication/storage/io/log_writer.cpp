@@ -48,7 +48,7 @@ log_writer::result log_writer::resume() {
 }
 
 bool log_writer::wants_segment(const group_summary& next) const noexcept {
-  if (end_.newest.format != format_) return true;
+  if (end_.newest.format != format_ || recycler_.has_spare()) return true;
   return end_.newest.number == 0 || next.begins != segment_begin::none || end_.size > segment_size_max || is_unsynced_;
 }
 
@@ -65,7 +65,8 @@ std::error_code log_writer::begin_segment(log_group& first, const group_summary&
 
   std::vector<bytes> contents{bytes::copy(encode_segment_header(next))};
   for (const bytes_view piece : first.seal(next.mark, next.position)) contents.push_back(bytes::copy(piece));
-  if (const auto error = files_.create(segment_name(next.number), contents)) return error;
+  is_unsynced_ = true;  // after an error, the former segment takes no more groups
+  if (const auto error = recycler_.create(next, contents)) return error;
   end_.newest = next;
   is_unsynced_ = false;
   end_.needed.begin(next.number);
@@ -73,10 +74,18 @@ std::error_code log_writer::begin_segment(log_group& first, const group_summary&
   return {};
 }
 
+/// Returns what to write at the end of the newest segment.
+std::vector<bytes_view> log_writer::seal(log_group& next) const {
+  std::vector<bytes_view> pieces = next.seal(end_.newest.mark, end_.position);
+  if (const bytes_view marker = recycler_.end_marker(end_.size + next.size()); !marker.empty())
+    pieces.push_back(marker);
+  return pieces;
+}
+
 log_writer::result log_writer::append(log_group& next) {
-  const auto pieces = next.seal(end_.newest.mark, end_.position);
+  const auto pieces = seal(next);
   if (const auto error = files_.write(end_.size, pieces)) {
-    static_cast<void>(files_.cut(end_.size));  // the same group may be written there again
+    if (!files_.cut(end_.size)) recycler_.forget_old_contents();  // the same group may be written there again
     is_proved_ = false;
     return {error, is_used_up(error)};
   }
@@ -111,6 +120,7 @@ log_writer::result log_writer::write(log_group& next, const group_summary& summa
   is_proved_ = false;
   ++end_.position;
   end_.needed.resize(end_.size);
+  recycler_.wrote(end_.size);
   end_.needed.add(summary);
   if (summary.incarnation != 0) end_.incarnation = summary.incarnation;
   end_.epoch = summary.epoch.value_or(end_.epoch);
@@ -125,6 +135,9 @@ log_writer::result log_writer::save(const kept_item& order, std::string& name) {
     return {};
   }
   const auto* aside = std::get_if<kept_aside>(&order);
+  recycler_.give_up();  // a saved log must not keep old contents
+  while (recycler_.free_some(segment_size_max)) {
+  }
   const std::error_code error =
       aside != nullptr ? save_log(files_, end_.needed.oldest(), end_.newest.number, aside->committed, objects_, name)
                        : save_unconfirmed(files_, end_.newest.chain, std::get<kept_unconfirmed>(order), name);
@@ -147,13 +160,16 @@ bool log_writer::remove_unneeded(std::uint64_t written) {
   constexpr std::uint64_t freed_min = std::uint64_t{512} << 10U;
   constexpr std::uint64_t freed_for_each_written = 4;
   if (!is_resumed_) return false;
-  if (files_.free_some(std::max(freed_min, freed_for_each_written * written))) return true;
+  const std::uint64_t freed = std::max(freed_min, freed_for_each_written * written);
+  if (files_.free_some(freed) || recycler_.free_some(freed)) return true;
   if (!end_.leftover.empty()) {
     static_cast<void>(files_.remove_gradually(end_.leftover.back()));
     end_.leftover.pop_back();
     return true;
   }
+  const std::uint64_t largest = end_.needed.largest_unneeded();
   const auto unneeded = end_.needed.take_unneeded();
+  if (unneeded == largest && recycler_.keep(segment_name(largest))) return true;
   if (unneeded) static_cast<void>(files_.remove_gradually(segment_name(*unneeded)));
   return unneeded.has_value();
 }

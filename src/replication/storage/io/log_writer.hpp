@@ -8,6 +8,7 @@
 #include "net/file/log_files.hpp"
 #include "replication/storage/io/log_reader.hpp"
 #include "replication/storage/io/saved_engine.hpp"
+#include "replication/storage/io/segment_recycler.hpp"
 
 namespace artillery::replication {
 
@@ -38,21 +39,24 @@ public:
   bool remove_unneeded(std::uint64_t written = 0);
 
   [[nodiscard]] const needed_segments& needed() const noexcept { return end_.needed; }
+  [[nodiscard]] segment_recycler& recycler() noexcept { return recycler_; }
 
 private:
   [[nodiscard]] result resume();
   [[nodiscard]] bool wants_segment(const group_summary& next) const noexcept;
   [[nodiscard]] std::error_code begin_segment(log_group& first, const group_summary& summary);
+  [[nodiscard]] std::vector<bytes_view> seal(log_group& next) const;
   [[nodiscard]] result append(log_group& next);
 
   net::log_files& files_;
+  segment_recycler recycler_{files_};
   std::map<std::string, std::uint64_t> covers_;  // `kept_aside::cover` of each folder that was saved
   engine_saver* objects_;
   std::uint16_t format_;
   log_end end_;
   bool is_resumed_ = false;
   bool is_proved_ = false;
-  bool is_unsynced_ = false;  // the newest segment, since the disk was full
+  bool is_unsynced_ = false;  // the newest segment, since the disk was full; or it was closed
 };
 
 }  // namespace artillery::replication
