@@ -203,7 +203,7 @@ void core::handle_write(const connection& from, const frame_header& header, cons
 
 /// Takes the held writes if their wait is over. Returns whether writes must wait.
 bool core::poll_held_writes(const replica_step& step) {
-  if (held_.must_wait(authority_.lease().until(), step)) return true;
+  if (held_.must_wait(authority_.lease().expected_until(), step)) return true;
   if (held_.empty()) return false;
   for (const auto& [from, frame] : held_.release()) {
     if (links_.find(from.number) == nullptr && !links_.is_successor(from.number, place_)) continue;
@@ -532,7 +532,7 @@ void core::flush(const step_context& given, bool keeps_writes) {
     if (place_.waits_for_disks()) pipeline_.send_durable(persistence_.durable(ledger_, place_), links_, step);
     reads_.query_tail(links_.to_tail(), step);
   }
-  detector_.probes().poll({step, ledger_, persistence_, links_, feeds_, authority_});
+  detector_.probes().poll(reads_.waiting() != 0, {step, ledger_, persistence_, links_, feeds_, authority_});
   pipeline_.acknowledge(feeds_.throttled(ledger_.commit()), are_answered, links_, step);
   pipeline_.report_progress(ledger_, links_, step);
 }
@@ -598,7 +598,7 @@ void core::poll_view(const replica_step& step) {
   tail_.ask_quiet(authority_, step);
   detector_.breaks().expire(links_, step);
   detector_.paths().expire(links_, joins_, step);
-  detector_.probes().poll({step, ledger_, persistence_, links_, feeds_, authority_});
+  detector_.probes().poll(reads_.waiting() != 0, {step, ledger_, persistence_, links_, feeds_, authority_});
   poll_restart(step);
   poll_promotion(step);
   poll_repair(step);

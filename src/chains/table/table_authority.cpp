@@ -17,7 +17,7 @@ using replication::authority_cas;
 using replication::authority_cas_done;
 using replication::authority_renew;
 
-/// The replicas renew their leases at the same tick. Their requests arrive within this time.
+/// The replicas renew their leases at the same tick. A read waits for the last request for at most this time.
 constexpr duration gathering_time = std::chrono::milliseconds{2};
 constexpr duration question_timeout = std::chrono::seconds{2};
 
@@ -43,6 +43,8 @@ void table_authority::ask(replica_question next, step& at) {
     return reads_.begin()->second.questions.push_back(std::move(next));
   if (waiting_.empty()) sends_at_ = at.now() + gathering_time;
   waiting_.push_back(std::move(next));
+  const auto renews = [](const replica_question& each) { return std::holds_alternative<authority_renew>(each.what); };
+  if (std::cmp_equal(std::ranges::count_if(waiting_, renews), at.facts.replicas.size())) sends_at_ = at.now();
 }
 
 void table_authority::flush(duration interval, step& at) {

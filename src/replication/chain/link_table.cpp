@@ -5,11 +5,13 @@
 
 #include "base/deadline.hpp"
 #include "replication/mutant.hpp"
+#include "replication/ticks.hpp"
 
 namespace artillery::replication {
 
 link_table::link_table(const replica_config& config, std::uint64_t seed)
     : silence_max_{config.silence_max},
+      tick_{shares_ticks(config) ? config.silence_max / 4 : duration{0}},
       pause_{config.reconnect_min, config.reconnect_max},
       answer_bytes_max_{config.answer_bytes_max},
       accepted_{seed} {}

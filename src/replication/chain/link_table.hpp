@@ -38,7 +38,7 @@ public:
     return place.has_successor() && successor_.open() && stream == successor_.number();
   }
   [[nodiscard]] std::uint8_t successor_speaks() const noexcept { return successor_speaks_; }
-  [[nodiscard]] outgoing_link link_to(const member& other) const { return {other.at, pause_, silence_max_}; }
+  [[nodiscard]] outgoing_link link_to(const member& other) const { return {other.at, pause_, silence_max_, tick_}; }
   /// Opens the links that this replica has in a new view.
   void begin_epoch(const replica_step& step);
   [[nodiscard]] std::uint64_t take_stream_number() noexcept { return std::exchange(next_stream_, next_stream_ + 2); }
@@ -121,6 +121,7 @@ private:
   [[nodiscard]] std::optional<time_point> asks_predecessor_at() const noexcept;
 
   duration silence_max_;
+  duration tick_;  // of the pings
   detail::backoff_limits pause_;
   std::size_t answer_bytes_max_;
 

@@ -1,5 +1,7 @@
 #include "replication/chain/links.hpp"
 
+#include "replication/ticks.hpp"
+
 namespace artillery::replication {
 
 void outgoing_link::connect(std::uint64_t number, time_point now, network_effects& out) {
@@ -49,7 +51,8 @@ std::optional<time_point> outgoing_link::next_deadline(bool watched) const noexc
   if (phase_ != phase::open) return heard_ + silence_max_;
   if (!watched) return std::nullopt;
   // A link that was not watched may have been silent for long. So it is closed only after an unanswered probe.
-  return probed_at_ ? *probed_at_ + silence_max_ / 2 : heard_ + silence_max_ / 2;
+  const time_point doubted_at = heard_ + silence_max_ / 2;
+  return probed_at_ ? std::max(*probed_at_, doubted_at) + silence_max_ / 2 : last_tick(doubted_at, tick_);
 }
 
 void outgoing_link::hash(detail::state_hash& into, time_point now) const {

@@ -22,8 +22,9 @@ namespace artillery::replication {
 class outgoing_link {
 public:
   outgoing_link() = default;
-  outgoing_link(const endpoint& to, const detail::backoff_limits& pause, duration silence_max)
-      : to_{to}, pause_{pause}, silence_max_{silence_max} {}
+  /// With a `tick`, probes are brought forward to multiples of it. It must be below half of `silence_max`.
+  outgoing_link(const endpoint& to, const detail::backoff_limits& pause, duration silence_max, duration tick = {})
+      : to_{to}, pause_{pause}, silence_max_{silence_max}, tick_{tick} {}
 
   enum class phase : std::uint8_t {
     idle,        // waits until `retry_at_` to connect
@@ -97,6 +98,7 @@ private:
   std::optional<time_point> down_since_ = time_point::min();
   detail::backoff pause_;
   duration silence_max_{};
+  duration tick_{};
 };
 
 /// A stream that a peer opened, after its hello.

@@ -282,6 +282,11 @@ void read_path::serve_dirty_at_tail(const waiting_read& read, const consistency&
 void read_path::wait_for_lease(const waiting_read& read, const consistency& level, const session_token& after,
                                const read_step& step) {
   if (!step.await_lease()) return step.refuse(read.who, reply_status::not_serving);
+  hold_unleased(read, level, after, step);
+}
+
+void read_path::hold_unleased(const waiting_read& read, const consistency& level, const session_token& after,
+                              const read_step& step) {
   if (!has_room_for(read, step.config)) return step.refuse_busy(read.who);
   unleased_.hold({.read = {read.who, read.key.compact(), read.deadline, read.asked}, .level = level, .after = after});
 }
@@ -320,7 +325,11 @@ void read_path::serve_query(waiting_read read, const consistency& level, const s
   const bool is_clean = found.newest <= step.data.commit() && (level != strong || step.serving().strong_here);
   if (step.place.view().leases == lease_mode::none && is_clean)
     return settle_query(read.who, std::move(found.result), step);
-  if (!step.place.is_tail()) return ask_tail(std::move(read), level, step);
+  if (!step.place.is_tail()) {
+    // If all reads of the table went to the tail, a tail that hangs would cost every chain its leases.
+    const bool renews = is_clean && step.authority.is_idle_root(step) && !may_report(step) && step.await_lease();
+    return renews ? hold_unleased(read, level, after, step) : ask_tail(std::move(read), level, step);
+  }
   if (!may_report(step)) return wait_for_lease(read, level, after, step);
   if (!step.opening.exposes()) return step.refuse(read.who, reply_status::not_serving);
   settle_query(read.who, std::move(found.result), step);

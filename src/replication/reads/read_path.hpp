@@ -92,6 +92,8 @@ private:
                            const read_step& step);
   void wait_for_lease(const waiting_read& read, const consistency& level, const session_token& after,
                       const read_step& step);
+  void hold_unleased(const waiting_read& read, const consistency& level, const session_token& after,
+                     const read_step& step);
   [[nodiscard]] bool has_room_for(const waiting_read& read, const replica_config& config) const noexcept;
   void settle_read(const asker& who, const stored& found, const version& counted, bool local, const read_step& step);
   void serve_query(waiting_read read, const consistency& level, const session_token& after, const read_step& step);

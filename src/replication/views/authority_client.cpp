@@ -4,6 +4,7 @@
 
 #include "replication/clock_margins.hpp"
 #include "replication/mutant.hpp"
+#include "replication/ticks.hpp"
 
 namespace artillery::replication {
 
@@ -37,8 +38,7 @@ bool authority_client::on_view(const authority_view& answer, const replica_step&
     const duration interval = step.config.silence_max / (step.place.is_replica() ? 1 : 4);
     read_at_ = step.now + interval;
     // Those of one node ask at the same moments, so that one read of its table answers them all.
-    if (step.config.is_one_of_many && !step.place.is_replica() && interval > duration{0})
-      read_at_ -= read_at_.time_since_epoch() % interval;
+    if (step.config.is_one_of_many && !step.place.is_replica()) read_at_ = last_tick(read_at_, interval);
   }
   return newest.chain == step.config.chain && !check_view(newest);
 }
@@ -84,7 +84,12 @@ void authority_client::on_renewed(const authority_renewed& answer, const replica
 bool authority_client::await_lease(const replica_step& step) {
   if (!renews_lease(step.place) || awaited_in_vain_) return false;
   if (!awaited_until_) awaited_until_ = step.now + step.config.authority_timeout;
+  if (lease_.is_postponed(step.now)) ask_lease(step);
   return true;
+}
+
+bool authority_client::is_idle_root(const replica_step& step) const noexcept {
+  return is_root(step.config) && !beat_.is_busy(step.now);
 }
 
 void authority_client::propose(const view& next, const replica_step& step) {
@@ -129,9 +134,9 @@ bool authority_client::on_quieted(const authority_quieted& answer, bool is_gated
 
 void authority_client::expire(const replica_step& step) {
   if (renews_lease(step.place) && lease_.next_question() <= step.now) {
+    // The node then answers both with one read of its table, which it sends when the last renewal arrives.
+    if (shares_ticks(step.config) && !reading_ && read_at_ < step.now + step.place.view().lease / 3) ask_newest(step);
     ask_lease(step);
-    // The node then answers both with one read of its table.
-    if (step.config.is_one_of_many && !reading_ && read_at_ < lease_.next_question()) read_at_ = step.now;
   }
   if (awaited_until_ && *awaited_until_ <= step.now) {
     awaited_until_.reset();
@@ -187,6 +192,9 @@ void authority_client::ask_lease(const replica_step& step) {
       mutant(mutation::lease_ignores_slew) ? duration{0} : lease_margin(length, step.place.view().drift_ppm);
   lease_.asked(id, step.now, mutant(mutation::uses_full_lease) ? full : length, margin);
   if (step.config.is_one_of_many) lease_.align_next_question(step.now);
+  if (!is_idle_root(step) || length == full) return;
+  const duration interval = std::min(2 * step.config.beat_min, full / 3);
+  if (length / 3 < interval) lease_.postpone_next_question(interval);
 }
 
 /// Open requests are cut short, and say nothing about the beat. An overdue one shows that this process has stalled.

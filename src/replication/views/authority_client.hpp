@@ -22,9 +22,9 @@ namespace artillery::replication {
 class authority_client {
 public:
   explicit authority_client(const replica_config& config)
-      : beat_{config.beat_min}, propose_pause_{detail::backoff_limits{config.reconnect_min, config.reconnect_max}} {
-    if (config.is_always_busy) beat_.stay_busy();
-  }
+      : beat_{config.beat_min},
+        is_always_busy_{config.is_always_busy},
+        propose_pause_{detail::backoff_limits{config.reconnect_min, config.reconnect_max}} {}
 
   void begin_epoch(time_point now);
   /// The authority is that of another chain from now on.
@@ -82,7 +82,10 @@ public:
     return std::max({beat(step.now), step.config.beat_min, step.config.failed_after / 20});
   }
   /// Whether this node has taken many records lately.
-  [[nodiscard]] bool is_busy(time_point now) const { return beat_.is_busy(now); }
+  [[nodiscard]] bool is_busy(time_point now) const { return is_always_busy_ || beat_.is_busy(now); }
+  /// Whether this is the root of many chains, and it takes few records. Its leases stay short, but it renews them only
+  /// in every second beat, and when a read finds none.
+  [[nodiscard]] bool is_idle_root(const replica_step& step) const noexcept;
   void note_record(time_point now) noexcept { beat_.note_record(now); }
 
   // --- proposals, one at a time ---
@@ -139,6 +142,7 @@ private:
   bool went_back_ = false;
   replication::lease lease_;
   replication::beat beat_;
+  bool is_always_busy_;
   bool ignores_length_ = false;              // as in the authority's last answer
   std::optional<time_point> awaited_until_;  // set while reads wait for a lease
   bool awaited_in_vain_ = false;

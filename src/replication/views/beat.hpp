@@ -39,7 +39,6 @@ public:
     return std::min(std::max(least_, renewals_per_beat * took), most_);
   }
 
-  void stay_busy() noexcept { busy_until_ = time_point::max(); }
   void note_record(time_point now) noexcept {
     if (second_ends_ <= now) {
       second_ends_ = now + std::chrono::seconds{1};

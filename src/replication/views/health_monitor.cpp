@@ -155,7 +155,7 @@ void health_monitor::send_lapse(const lease& own, bool blocks, const link_table&
 void health_monitor::on_lapsed(bool is_successor, const lease& own, const durability& disk, const replica_step& step) {
   if (disk.hangs()) return;  // perhaps all have the same disk
   // If this replica had no lease either, it may be the one that is cut off, or nobody could reach the authority.
-  const bool had_lease = own.until() > step.now && step.now - own.held_since() >= step.config.failed_after;
+  const bool had_lease = own.expected_until() > step.now && step.now - own.held_since() >= step.config.failed_after;
   if (step.place.view().leases == lease_mode::timed && !had_lease) return;
   ++step.counters.hints;
   note_failed((is_successor ? step.place.successor() : step.place.predecessor()).id.node);

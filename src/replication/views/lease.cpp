@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "replication/mutant.hpp"
+#include "replication/ticks.hpp"
 
 namespace artillery::replication {
 
@@ -37,9 +38,19 @@ void lease::asked(question_id id, time_point at, duration length, duration margi
   open_.push_back({id, at, length - margin, at - overdue(at)});
   // Two more requests are sent before the lease ends.
   next_question_ = at + std::max<duration>(length / 3, pause_min);
+  postponed_by_ = {};
   if (open_.size() <= questions_max) return;
   open_[1].due = std::min(open_[0].due, open_[1].due);
   open_.erase(open_.begin());
+}
+
+void lease::align_next_question(time_point now) noexcept {
+  next_question_ = next_tick(now, next_question_ - now);
+}
+
+void lease::postpone_next_question(duration interval) noexcept {
+  postponed_by_ = next_tick(next_question_, interval) - next_question_;
+  next_question_ += postponed_by_;
 }
 
 void lease::granted(question_id id, duration gap_max, time_point now) {
@@ -67,7 +78,7 @@ bool lease::awaits(question_id id) const noexcept {
 void lease::hash(detail::state_hash& into, time_point now) const {
   into.add(until_, now).add(held_since_, now).add(next_question_, now);
   if (into.is_coarse()) return;  // a request that will never be answered does not matter
-  into.add(requested_at_, now).add(open_.size());
+  into.add(requested_at_, now).add(postponed_by_).add(open_.size());
   for (const question& each : open_) into.add(each.id).add(each.at, now).add(each.length).add(each.due, now);
 }
 

@@ -17,6 +17,8 @@ public:
   static constexpr std::size_t questions_max = 4;
 
   [[nodiscard]] time_point until() const noexcept { return until_; }
+  /// The time from which a lapse indicates a fault. Never use it to answer a read: it may be after `until`.
+  [[nodiscard]] time_point expected_until() const noexcept { return until_ + postponed_by_; }
   /// Since when the lease has been held without a gap that counts: see `granted`. Valid only while it is held.
   [[nodiscard]] time_point held_since() const noexcept { return held_since_; }
   /// When to request it again.
@@ -37,8 +39,12 @@ public:
   /// A lease of this length was requested. If it is granted, it is used until `margin` before its end.
   void asked(question_id id, time_point at, duration length, duration margin = {});
   /// After `asked`: brings the next request forward to a multiple of the time between requests.
-  void align_next_question(time_point now) noexcept {
-    next_question_ -= now.time_since_epoch() % (next_question_ - now);
+  void align_next_question(time_point now) noexcept;
+  /// After `asked`: postpones the next request to a multiple of `interval`. The lease may lapse before that.
+  void postpone_next_question(duration interval) noexcept;
+  /// Whether the next request would have been sent by now, had it not been postponed.
+  [[nodiscard]] bool is_postponed(time_point now) const noexcept {
+    return postponed_by_ > duration{0} && next_question_ - postponed_by_ <= now;
   }
   /// The request was granted. Ignored if it was not made in this epoch, or was replaced by later ones.
   /// A gap of less than `gap_max` before this grant does not change `held_since`.
@@ -63,6 +69,7 @@ private:
   time_point held_since_ = time_point::min();
   time_point requested_at_ = time_point::min();
   time_point next_question_ = time_point::min();
+  duration postponed_by_{};
   std::vector<question> open_;
 };
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "replication/mutant.hpp"
+#include "replication/ticks.hpp"
 #include "replication/views/next_view.hpp"
 #include "replication/views/repair.hpp"
 
@@ -22,9 +23,15 @@ constexpr int slower_max = 3;
 /// The strain at which a member is named as slow. It keeps that name until the strain is gone.
 constexpr std::uint32_t strain_to_name = 20;
 constexpr std::uint32_t strain_max = 100;
+/// Some probes are needed even while commits are prompt: they measure the delays, and test the links without records.
+constexpr std::uint32_t skipped_rounds_max = 9;
+
+duration shortest_beat(const replica_config& config) noexcept {
+  return std::max({config.beat_min, config.failed_after / 20, duration{1}});
+}
 
 duration very_late_after(const replica_config& config) noexcept {
-  return 2 * rounds_to_fail * std::max(config.beat_min, config.failed_after / 20);
+  return 2 * rounds_to_fail * shortest_beat(config);
 }
 
 }  // namespace
@@ -53,13 +60,16 @@ void probe_rounds::begin_epoch(const replica_step& step) {
   own_.cancel();
   if (peers_.empty()) own_late_answers_ = 0;
   stalled_rounds_ = 0;
+  skipped_rounds_ = 0;
+  if (std::exchange(sleeps_through_round_, false)) due_at_ = std::min(due_at_.value(), step.now + beat_);
   client_ = client_wait::none;
   if (peers_.empty()) due_at_.reset();
 }
 
-void probe_rounds::poll(const probe_step& step) {
+void probe_rounds::poll(bool has_waiting_reads, const probe_step& step) {
   if (peers_.empty() || (due_at_ && step.now < *due_at_)) return;
   const bool was_due = std::exchange(due_at_, std::nullopt).has_value();
+  if (std::exchange(sleeps_through_round_, false)) skip_round();
   const auto is_awaited = [](const peer& each) { return !each.is_learner && each.times.open_since(); };
   if (client_ == client_wait::probed && std::ranges::none_of(peers_, is_awaited)) client_ = client_wait::none;
   const bool has_client = client_ != client_wait::none && !mutant(mutation::ignores_waiting_client);
@@ -70,11 +80,37 @@ void probe_rounds::poll(const probe_step& step) {
   beat_ = step.authority.detection_beat(step);
   // In a chain of two, each renewal waits for the other replica. If that stalls, the long beat would hide it.
   if (peers_.size() == 1 && !peers_.front().is_learner && peers_.front().times.shortest() < beat_ / 4)
-    beat_ = std::max({step.config.beat_min, step.config.failed_after / 20, 4 * peers_.front().times.shortest()});
+    beat_ = std::max(shortest_beat(step.config), 4 * peers_.front().times.shortest());
   // So would renewals that wait for a table at the stalled node. In an idle chain, no load explains a long beat.
   if (has_client && !is_busy) beat_ = std::min(beat_, std::max(step.config.beat_min, step.config.failed_after / 10));
   due_at_ = step.now + beat_;
-  if (was_due && (is_wanted || records.front().arrived + beat_ <= step.now)) run_round(step);
+  // A record that arrived after the last round has passed every replica, and every disk that writers wait for.
+  const bool is_proven = step.data.commit() > std::exchange(last_seq_at_round_, records.last_seq());
+  if (!was_due || (!is_wanted && step.now < records.front().arrived + beat_)) return;
+  const bool is_well = is_busy && is_all_well(step);
+  sleeps_through_round_ = is_well && records.empty() && step.authority.is_idle_root(step);
+  if (is_well && shares_ticks(step.config))
+    due_at_ = next_tick(step.now, sleeps_through_round_ ? 2 * shortest_beat(step.config) : beat_);
+  plan_padding(step.data);
+  const bool may_skip = is_well && !has_waiting_reads && !sleeps_through_round_ && skipped_rounds_ < skipped_rounds_max;
+  if (is_proven && may_skip) return skip_round();
+  run_round(skipped_rounds_ > 0 && (!is_proven || step.authority.is_idle_root(step)), step);
+}
+
+/// Within a stretched beat, even a slow replica commits.
+bool probe_rounds::is_all_well(const probe_step& step) const {
+  const auto is_well = [&step](const peer& each) {
+    return !each.is_learner && !each.times.open_since() && each.strain == 0 && each.late_answers == 0 &&
+           each.stream == step.links.path_to(each.id, step.place).stream;
+  };
+  return beat_ < 2 * shortest_beat(step.config) && client_ == client_wait::none && !own_.open_since() &&
+         own_late_answers_ == 0 && std::ranges::all_of(peers_, is_well);
+}
+
+void probe_rounds::skip_round() noexcept {
+  ++skipped_rounds_;
+  own_.next_round();
+  for (peer& each : peers_) each.times.next_round();
 }
 
 bool probe_rounds::has_doubts(const probe_step& step) const {
@@ -94,11 +130,11 @@ void probe_rounds::plan_padding(const ledger& data) {
   for (peer& each : peers_) each.needs_padding = !each.is_learner && !is_doubted(each);
 }
 
-void probe_rounds::run_round(const probe_step& step) {
+void probe_rounds::run_round(bool covers_skipped, const probe_step& step) {
+  skipped_rounds_ = 0;
   round_at_ = step.now;
   if (client_ == client_wait::reported) client_ = client_wait::probed;
-  plan_padding(step.data);
-  for (peer& each : peers_) probe(each, step);
+  for (peer& each : peers_) probe(each, covers_skipped, step);
   own_.next_round();
   if (own_.open_since()) return;
   judge_own_disk(step);
@@ -112,7 +148,7 @@ void probe_rounds::run_round(const probe_step& step) {
   on_synced(disk, step.now);
 }
 
-void probe_rounds::probe(peer& whom, const probe_step& step) {
+void probe_rounds::probe(peer& whom, bool covers_skipped, const probe_step& step) {
   const learner_feed* const feed = step.feeds.find(whom.id);
   const bool is_receiving = feed != nullptr && (!feed->is_fed() || feed->parts_taken < feed->parts_sent);
   const probe_path path = is_receiving ? probe_path{} : step.links.path_to(whom.id, step.place);
@@ -122,10 +158,14 @@ void probe_rounds::probe(peer& whom, const probe_step& step) {
   }
   whom.times.next_round();
   // Behind records, a probe or its answer may wait long on a slow network. So only silence counts there.
-  if (whom.times.open_since() && path.heard_at > *whom.times.open_since()) whom.times.wait_anew(step.now);
+  if (whom.times.open_since() && path.heard_at > *whom.times.open_since()) {
+    whom.times.wait_anew(step.now);
+    whom.missed_skipped_round = false;
+  }
   judge(whom, step);
   if (whom.stream == 0 || whom.times.open_since()) return;
   whom.times.asked(step.now);
+  whom.missed_skipped_round = covers_skipped;
   whom.allowance = transfer_time(feed != nullptr ? feed->in_flight : step.data.log().weight());
   const std::size_t padding = std::exchange(whom.needs_padding, false) ? packet_padding : 0;
   encode_padded(step.scratch, frame_kind::probe, step.place.epoch(), padding);
@@ -135,7 +175,7 @@ void probe_rounds::probe(peer& whom, const probe_step& step) {
 /// Load stretches the beat, and a member can then stall between two rounds. Returns the further rounds in which its
 /// last answer would have been behind that of a witness, had the beat been the shortest.
 std::uint32_t probe_rounds::unseen_strain(const peer& whom, const replica_config& config) const noexcept {
-  const duration shortest = std::max({config.beat_min, config.failed_after / 20, duration{1}});
+  const duration shortest = shortest_beat(config);
   if (beat_ <= shortest || own_.open_since()) return 0;
   duration late{};
   for (const peer& witness : peers_) {
@@ -232,9 +272,12 @@ void probe_rounds::on_synced(const durability& disk, time_point now) noexcept {
 /// Whether both this replica and the witness have answered a probe that was sent after the time of `whom` was over.
 bool probe_rounds::is_behind(const peer& whom, std::uint32_t rounds, const answer_times& witness) const noexcept {
   const auto since = whom.times.open_since();
+  if (whom.missed_skipped_round) --rounds;
   if (!since || whom.times.missed() < rounds) return false;
   if (mutant(mutation::accuses_without_witness)) return true;
-  const duration limit = std::max<duration>(rounds * beat_, slower_max * std::max(own_.longest(), witness.longest()));
+  // A round that ends at a tick is shorter by the delay of its timer.
+  const duration limit =
+      std::max<duration>(rounds * beat_ - beat_ / 8, slower_max * std::max(own_.longest(), witness.longest()));
   return std::min(own_.alive_at(), witness.alive_at()) >= *since + limit + whom.allowance;
 }
 
@@ -242,7 +285,7 @@ std::optional<replica_id> probe_rounds::straggler(const durability& disk, const 
   if (place.waits_for_disks() && !disk.on_disk()) return std::nullopt;  // any disk is slower than none
   for (const peer& each : peers_) {
     if (!each.is_learner && each.late_answers == late_answers_to_fail) return each.id;
-    if (each.is_learner || each.times.missed() < rounds_to_fail) continue;
+    if (each.is_learner || each.times.missed() < rounds_to_doubt) continue;
     // Other accusers wait for a further round, so that ballots do not collide.
     const bool goes_first = each.id == place.tail().id ? place.is_head() : place.is_tail();
     for (const peer& witness : peers_) {
@@ -302,11 +345,13 @@ void probe_rounds::describe(replica_status& into) const {
 
 void probe_rounds::hash(detail::state_hash& into, time_point now) const {
   into.add(due_at_, now).add(commit_at_round_).add(stalled_rounds_).add(client_);
+  if (!into.is_coarse()) into.add(last_seq_at_round_);  // matters only after more records than the explorer writes
+  into.add(skipped_rounds_).add(sleeps_through_round_);
   own_.hash(into, now);
   into.add(own_late_answers_).add(own_waited_.count());
   for (const peer& each : peers_) {
     into.add_name(each.stream).add(each.is_late).add(each.prompt_since, now).add(each.strain).add(each.is_slow);
-    into.add(each.needs_padding).add(each.waited.count()).add(each.late_answers);
+    into.add(each.needs_padding).add(each.waited.count()).add(each.late_answers).add(each.missed_skipped_round);
     each.times.hash(into, now);
   }
   probation_.hash(into, now);

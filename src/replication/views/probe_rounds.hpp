@@ -29,12 +29,15 @@ struct probe_step : replica_step {
 /// S3: finds members that are silent or slow. Once in each beat, a replica probes the members that it has links with,
 /// and its own disk. A member is judged only against answers to later probes. So a replica that stalls accuses nobody,
 /// and neither does load that slows all alike.
+///
+/// While all is well, a round is skipped if a commit has proved the same. An idle root skips every second round. A
+/// skipped round counts as missed by a member that leaves the next probe unanswered, so detection takes no longer.
 class probe_rounds {
 public:
   void begin_epoch(const replica_step& step);
   /// Runs a round if one is due. Rounds run while the chain is busy, a record or a client waits, or a member is in
-  /// doubt.
-  void poll(const probe_step& step);
+  /// doubt. Waiting reads need the link to the tail, about which a commit proves nothing.
+  void poll(bool has_waiting_reads, const probe_step& step);
   /// A client has no answer. The head may hang, and then no record reaches this replica. Rounds run until all replicas
   /// have answered one.
   void note_waiting_client() noexcept { client_ = client_wait::reported; }
@@ -71,18 +74,21 @@ private:
     bool is_late = false;                      // a learner: with its open probe, or its last answer
     std::optional<time_point> prompt_since{};  // a learner: it has answered all probes since then in time
     time_point late_at = time_point::min();
-    std::uint32_t strain = 0;        // rises in a round in which it is behind, and falls in others
-    bool is_slow = false;            // the strain has lasted
-    bool needs_padding = false;      // in its next probe
-    duration waited{};               // for an answer that came since the last round
-    std::uint32_t late_answers = 0;  // rises with each very late answer, and falls with each other one
+    std::uint32_t strain = 0;           // rises in a round in which it is behind, and falls in others
+    bool is_slow = false;               // the strain has lasted
+    bool needs_padding = false;         // in its next probe
+    duration waited{};                  // for an answer that came since the last round
+    std::uint32_t late_answers = 0;     // rises with each very late answer, and falls with each other one
+    bool missed_skipped_round = false;  // the open probe also stands for the round before it
   };
 
   [[nodiscard]] const peer* find(const replica_id& who) const noexcept;
   [[nodiscard]] bool has_doubts(const probe_step& step) const;
   void plan_padding(const ledger& data);
-  void run_round(const probe_step& step);
-  void probe(peer& whom, const probe_step& step);
+  [[nodiscard]] bool is_all_well(const probe_step& step) const;
+  void skip_round() noexcept;
+  void run_round(bool covers_skipped, const probe_step& step);
+  void probe(peer& whom, bool covers_skipped, const probe_step& step);
   void judge_own_disk(const replica_step& step) noexcept;
   void judge(peer& whom, const replica_step& step) const;
   [[nodiscard]] std::uint32_t unseen_strain(const peer& whom, const replica_config& config) const noexcept;
@@ -97,6 +103,9 @@ private:
   time_point round_at_{};
   std::uint64_t commit_at_round_ = 0;
   std::uint32_t stalled_rounds_ = 0;  // in which records waited, and none was committed
+  std::uint64_t last_seq_at_round_ = 0;
+  std::uint32_t skipped_rounds_ = 0;   // since the last one with probes
+  bool sleeps_through_round_ = false;  // one round before `due_at_` is skipped
   std::optional<time_point> due_at_;
   std::uint64_t reported_in_ = 0;  // an epoch
   client_wait client_ = client_wait::none;

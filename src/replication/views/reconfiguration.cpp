@@ -6,6 +6,7 @@
 
 #include "base/deadline.hpp"
 #include "replication/mutant.hpp"
+#include "replication/ticks.hpp"
 #include "replication/views/failure_detector.hpp"
 #include "replication/views/next_view.hpp"
 
@@ -140,7 +141,9 @@ void reconfiguration::hint(const node_id& about, peer_hint what, time_point now)
 
 bool reconfiguration::takes_look(const replica_step& step) noexcept {
   if (step.now < next_look_) return false;
-  next_look_ = step.now + step.config.failed_after / 4;
+  // By default, a fifth coincides with every second renewal of the leases.
+  next_look_ = shares_ticks(step.config) ? next_tick(step.now, step.config.failed_after / 5)
+                                         : step.now + step.config.failed_after / 4;
   return true;
 }
 
