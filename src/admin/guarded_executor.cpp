@@ -32,7 +32,7 @@ void guarded_executor::close() const noexcept {
 }
 
 asio::execution_context& guarded_executor::query(asio::execution::context_t property) const noexcept {
-  return state_->strand.get_inner_executor().query(property);
+  return state_->strand.query(property);
 }
 
 void guarded_executor::submit(detail::task what) const {

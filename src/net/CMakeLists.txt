@@ -1,7 +1,7 @@
 artillery_library(net
   SOURCES
-    detached_calls.cpp disk_calls.cpp driver.cpp driver_metrics.cpp inner_executor.cpp mailbox.cpp
-    serial_worker.cpp shortage.cpp task.cpp
+    detached_calls.cpp disk_calls.cpp driver.cpp driver_metrics.cpp mailbox.cpp
+    serial_worker.cpp shortage.cpp strand.cpp task.cpp
     datagram/datagram_gate.cpp datagram/datagram_socket.cpp
     file/linux_directory.cpp file/linux_durable_file.cpp file/linux_file.cpp file/linux_locked_directory.cpp
     file/linux_file_reuse.cpp file/linux_log_files.cpp file/linux_sync_batch.cpp file/linux_temporary_directory.cpp

@@ -49,7 +49,6 @@ struct driver_base::state final : stream_hub::observer {
 
   state(driver_base& owner, const asio::any_io_executor& executor, driver_options given)
       : self{owner},
-        user_executor{executor},
         own_strand{executor},
         options{std::move(given)},
         timer{own_strand},
@@ -176,7 +175,6 @@ struct driver_base::state final : stream_hub::observer {
   void poison(const char* what, const char* file, unsigned line);
 
   driver_base& self;
-  asio::any_io_executor user_executor;
   strand own_strand;
   driver_options options;
   strand_timer timer;
@@ -234,7 +232,7 @@ const strand& driver_base::executor() const noexcept {
 }
 
 const asio::any_io_executor& driver_base::user_executor() const noexcept {
-  return state_->user_executor;
+  return state_->own_strand.user_executor();
 }
 
 bool driver_base::running() const noexcept {
@@ -251,8 +249,8 @@ void driver_base::run(detail::completion<void(std::error_code)> done) {
   detail::on_cancel(done.slot(), shared_from_this(), [accepted](driver_base& self) {
     if (*accepted) self.stop(asio::error::operation_aborted);
   });
-  asio::dispatch(executor(), [self = shared_from_this(), accepted, done = std::move(done)]() mutable {
-    auto& own = *self->state_;
+  submit(shared_from_this(), [accepted, done = std::move(done)](driver_base& self) mutable {
+    auto& own = *self.state_;
     if (own.current_phase != state::phase::idle) {
       done(make_error_code(own.current_phase == state::phase::running ? errc::already_running : errc::not_running));
       return;
@@ -261,10 +259,10 @@ void driver_base::run(detail::completion<void(std::error_code)> done) {
     own.run_done = std::move(done);
     own.current_phase = state::phase::running;
     own.started_at_depth = fork_depth();
-    if (const auto error = own.prepare_guards()) return self->stop(error);
-    if (const auto error = self->on_start()) return self->stop(error);
+    if (const auto error = own.prepare_guards()) return self.stop(error);
+    if (const auto error = self.on_start()) return self.stop(error);
     // Arms the timer for deadlines that calls before the start have set.
-    self->input([](time_point) {});
+    self.input([](time_point) {});
   });
 }
 
@@ -386,9 +384,8 @@ void driver_base::add_group(const endpoint& group) {
 }
 
 void driver_base::set_detours(std::vector<std::pair<endpoint, endpoint>> detours) {
-  asio::dispatch(executor(), [self = shared_from_this(), detours = std::move(detours)]() mutable {
-    self->state_->detours = std::move(detours);
-  });
+  submit(shared_from_this(),
+         [detours = std::move(detours)](driver_base& self) mutable { self.state_->detours = std::move(detours); });
 }
 
 void driver_base::set_shortcut(const endpoint& at, std::weak_ptr<driver_base> other) {

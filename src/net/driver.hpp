@@ -177,6 +177,7 @@ public:
   void log(log_level level, std::string_view message) const noexcept;
 
 protected:
+  /// `executor` is the user's, or a result of `strand::for_sharing`.
   driver_base(asio::any_io_executor executor, driver_options options);
 
   /// Gives the core one input: reads the clock, runs `function(time_point now)` and `after_input`, hands on the
@@ -209,8 +210,8 @@ protected:
     driver_base& driver_;
   };
 
-  /// Runs `function`, and then sends at once what it passed to streams. Otherwise they send after all handlers that are
-  /// ready now. Call it from a handler of the strand, not from within an input.
+  /// Runs `function`, and then sends at once what it passed to streams. Otherwise they send at the end of the strand's
+  /// turn. Call it from a handler of the strand, not from within an input.
   template <class Function>
   void send_at_once(Function&& function) {
     hold_streams();

@@ -1,7 +1,7 @@
 #include "net/mailbox.hpp"
 
 #include <asio/execution_context.hpp>
-#include <asio/post.hpp>
+#include <asio/query.hpp>
 #include <utility>
 #include <vector>
 
@@ -40,15 +40,9 @@ std::shared_ptr<mailbox> mailbox::open(const strand& to) {
   return made;
 }
 
-void mailbox::post(std::function<void()> what) {
-  // Under the mutex, so that the execution context cannot be destroyed meanwhile.
-  const std::lock_guard guard{mutex_};
-  if (to_) asio::post(*to_, std::move(what));
-}
-
 strand mailbox::executor() {
   const std::lock_guard guard{mutex_};
-  return to_.value();
+  return to_.value().require(asio::execution::blocking_t::possibly);
 }
 
 void mailbox::close() noexcept {

@@ -4,6 +4,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <utility>
 
 #include "net/strand.hpp"
 
@@ -17,12 +18,17 @@ public:
   [[nodiscard]] static std::shared_ptr<mailbox> open(const strand& to);
 
   /// Posts `what` to the strand. `what` must hold no executor, nor anything else that belongs to the execution context.
-  void post(std::function<void()> what);
+  template <class Function>
+  void post(Function what) {
+    // Under the mutex, so that the execution context cannot be destroyed meanwhile.
+    const std::lock_guard guard{mutex_};
+    if (to_) to_->execute(std::move(what));
+  }
   void close() noexcept;
   /// Returns the strand. Call this only in a posted function, and not after `close`.
   [[nodiscard]] strand executor();
 
-  explicit mailbox(const strand& to) : to_{to} {}  // use `open` instead
+  explicit mailbox(const strand& to) : to_{to.require(asio::execution::blocking_t::never)} {}  // use `open` instead
 
 private:
   class all_of_context;

@@ -12,13 +12,13 @@ artillery_test(net_tests
     frame_decoder_test.cpp
     handshake_gate_test.cpp
     host_lookup_test.cpp
-    inner_executor_test.cpp
     interfaces_test.cpp
     locked_directory_test.cpp
     log_files_test.cpp
     mailbox_test.cpp
     piped_stream_test.cpp
     recurring_test.cpp
+    strand_test.cpp
     stream_test.cpp
     write_queue_test.cpp
   LINKS net base

@@ -40,6 +40,8 @@ public:
                 detail::completion<replication::plan_signature> done) override;
 
   [[nodiscard]] replication::local_read try_read(std::string_view key) const;
+  /// Returns the strand that this chain's calls, client and replica share.
+  [[nodiscard]] const net::strand& strand() const noexcept { return calls_->executor(); }
   [[nodiscard]] bool is_used() const noexcept { return is_used_; }
   /// Returns this node's replica; null if it has none.
   [[nodiscard]] std::shared_ptr<replication::replica> replica() const;

@@ -42,7 +42,7 @@ chains_driver::chains_driver(const net::strand& strand, node_config node, config
       folder_{node_.directory, chains_.count, chains_.table == nullptr},
       post_{strand},
       router_{std::make_shared<router>(
-          strand.get_inner_executor().given(), node_,
+          strand.user_executor(), node_,
           [this, post = post_](std::size_t chain) { post([this, chain] { clients_.note_use(chain); }); })},
       core_{settings_of(chains_, node_), stored_in(folder_, node_), detail::random{detail::entropy()}},
       clients_{router_, node_},

@@ -110,7 +110,7 @@ private:
   const chains_folder folder_;
   const strand_poster post_;
   const std::shared_ptr<router> router_;
-  backup_transfers backups_{strand_.get_inner_executor().given(), node_};
+  backup_transfers backups_{strand_.user_executor(), node_};
 
   mutable std::mutex mutex_;
   core core_;  // changed under the mutex

@@ -53,7 +53,7 @@ void client_pool::serve(std::size_t chain) {
     replication::client_config config = client_config_of(node_, chain, known.route.contacts);
     config.local_node = own_port_.is_none() ? node_id{} : node_.id;
     config.local_at = own_port_;
-    known.client = std::make_shared<replication::client>(router_->access_executor(), std::move(config),
+    known.client = std::make_shared<replication::client>(executor_of(chain), std::move(config),
                                                          replication::client_options{node_.log, node_.keys});
     known.client->set_detours(known.route.detours);
   }

@@ -32,6 +32,10 @@ public:
   void close(std::error_code why);
 
   [[nodiscard]] const detour_list& detours_of(std::size_t chain) const { return chains_.at(chain).route.detours; }
+  /// Returns the executor from which to construct the client or the replica of a chain.
+  [[nodiscard]] asio::any_io_executor executor_of(std::size_t chain) const {
+    return router_->routes().at(chain)->strand().for_sharing();
+  }
   [[nodiscard]] client_states states() const;
 
 private:

@@ -58,7 +58,7 @@ hosted_replicas::hosted_replicas(const node_config& node, const config& chains, 
       post_{std::move(post)},
       clients_{clients},
       notify_{std::move(notify)},
-      port_{std::make_shared<replica_port>(on_strand.strand().get_inner_executor().given(), node, [this, post = post_] {
+      port_{std::make_shared<replica_port>(on_strand.strand().user_executor(), node, [this, post = post_] {
         post([this] {
           clients_.set_port(port_->bound());
           notify_.changed();
@@ -123,7 +123,7 @@ void hosted_replicas::run(const action::start_replica& what, std::shared_ptr<rep
   replication::replica_options options{.advertise = what.at, .log = log_of_chain(node_.log, chain), .keys = node_.keys};
   if (node_.store_objects) options.directory = folder_.path_of(chain);
   const auto make = [&](auto&... store) {
-    parts->here.emplace(port_->user_executor(), config, options, parts->seat, store...);
+    parts->here.emplace(clients_.executor_of(chain), config, options, parts->seat, store...);
   };
   parts->objects == nullptr ? make() : make(*parts->objects);
 

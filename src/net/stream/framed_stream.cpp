@@ -103,7 +103,7 @@ bool framed_stream::send(bytes_view header, std::span<const bytes> body) {
     // received frames, it flushes at the end of that.
     is_flush_due_ = true;
     if (!told_->will_flush(*this) && !is_in_turn_)
-      asio::post(socket_.get_executor(), [self = shared_from_this()] { self->flush(); });
+      net::hand_over(socket_.get_executor(), [self = shared_from_this()] { self->flush(); });
   }
   return true;
 }

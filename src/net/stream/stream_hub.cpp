@@ -265,7 +265,7 @@ void stream_hub::stream_ended(stream& which, std::error_code why) {
 
 std::shared_ptr<piped_stream> stream_hub::make_piped(std::shared_ptr<pipe> shared, pipe::side which,
                                                      const connection& identity) {
-  if (mailbox_ == nullptr) mailbox_ = mailbox::open(executor_);
+  if (mailbox_ == nullptr) mailbox_ = mailbox::open(executor_.handing_over());
   listener& here = *this;  // `make_shared` has no access to the private base class
   return std::make_shared<piped_stream>(std::move(shared), which, mailbox_, identity, limits_, here, counters_);
 }

@@ -6,6 +6,7 @@
 #include <string>
 #include <variant>
 
+#include "net/driver.hpp"
 #include "node/module_configs.hpp"
 #include "replication/interface/io/embedding.hpp"
 #include "replication/interface/sizes.hpp"
@@ -238,7 +239,7 @@ void action_runner::perform(action::start_client& what) {
     config.local_node = node.id;
     config.local_at = what.own_replica;
   }
-  const auto client = std::make_shared<replication::client>(modules_.executor, std::move(config),
+  const auto client = std::make_shared<replication::client>(modules_.calls->executor().for_sharing(), std::move(config),
                                                             replication::client_options{node.log, node.keys});
   client->set_detours(detours_);
   if (modules_.replica != nullptr) replication::embedding::set_shortcut(*client, what.own_replica, *modules_.replica);
@@ -257,7 +258,7 @@ void action_runner::perform(action::bind_client& what) {
 }
 
 void action_runner::perform(action::drop_client& /*what*/) {
-  modules_.calls->serve({});
+  net::submit(modules_.calls, [](call_table& table) { table.serve({}); });
   modules_.set_client(nullptr);
 }
 
@@ -276,12 +277,14 @@ void action_runner::perform(action::serve_calls& what) {
   if (reads == read_routing::own_replica && what.uses_own_replica) targets.own = modules_.replica;
   if (reads == read_routing::round_robin) targets.reads = replication::routing::round_robin();
   targets.client = modules_.client();
-  modules_.calls->serve(std::move(targets));
+  net::submit(modules_.calls, [targets = std::move(targets)](call_table& table) { table.serve(targets); });
 }
 
 void action_runner::perform(action::refuse_calls& what) {
   modules_.note_refusal(what.refuses);
-  what.refuses ? modules_.calls->refuse(errc::not_serving) : modules_.calls->wait_again();
+  net::submit(modules_.calls, [refuses = what.refuses](call_table& table) {
+    refuses ? table.refuse(errc::not_serving) : table.wait_again();
+  });
 }
 
 // --- the size of the chain ---

@@ -69,13 +69,15 @@ private:
   bool is_cancelled_ = false;
 };
 
-/// All calls of a node. The functions of `object_access` may be called from any thread, everything
-/// else on the strand.
+/// All calls of a node to one chain. The chain's client and replica share the strand of this table. The functions of
+/// `object_access` may be called from any thread, everything else on the strand.
 class call_table final : public std::enable_shared_from_this<call_table>, public replication::object_access {
 public:
   call_table(net::strand strand, std::size_t waiting_max, std::size_t value_size_max);
 
-  [[nodiscard]] const asio::any_io_executor& access_executor() const noexcept override { return user_executor_; }
+  [[nodiscard]] const asio::any_io_executor& access_executor() const noexcept override {
+    return strand_.user_executor();
+  }
   [[nodiscard]] std::size_t value_size_max() const noexcept override { return value_size_max_; }
   void run_query(std::shared_ptr<const replication::query> asked, replication::consistency level,
                  const replication::read_options& options, completion<replication::query_signature> done) override;
@@ -83,7 +85,7 @@ public:
                 completion<replication::plan_signature> done) override;
 
   [[nodiscard]] const net::strand& executor() const noexcept { return strand_; }
-  /// The same strand. Converting it for each call would allocate.
+  /// The same strand, for the handlers of the targets. They run in the turn that completes them.
   [[nodiscard]] const asio::any_io_executor& any_executor() const noexcept { return any_strand_; }
 
   void read(bytes key, replication::consistency level, const replication::read_options& options,
@@ -128,8 +130,7 @@ private:
   void expire();
 
   net::strand strand_;
-  asio::any_io_executor any_strand_{strand_};
-  asio::any_io_executor user_executor_{strand_.get_inner_executor().given()};
+  asio::any_io_executor any_strand_{strand_.handing_over()};
   std::size_t waiting_max_;
   std::size_t value_size_max_;
   std::atomic<std::uint64_t> next_{1};

@@ -72,7 +72,7 @@ node_impl::~node_impl() {
   }
   const std::error_code aborted = asio::error::operation_aborted;
   if (run_done_) run_done_(stopped_by_);
-  asio::dispatch(executor(), [calls = modules_.calls, aborted] { calls->close(aborted); });
+  net::submit(modules_.calls, [aborted](call_table& table) { table.close(aborted); });
 }
 
 // --- life cycle ---
@@ -166,7 +166,7 @@ void node_impl::stop(std::error_code why) {
   if (why && why != asio::error::operation_aborted) modules_.log(log_level::error, "stopped: " + why.message());
   on_strand_.stop();
   timer_.cancel();  // a pending timer would prevent the user's context from running out of work
-  modules_.calls->close(errc::not_running);
+  net::submit(modules_.calls, [](call_table& table) { table.close(errc::not_running); });
   set_remark("not running");
   const std::error_code end = why ? why : make_error_code(asio::error::operation_aborted);
   if (modules_.replica != nullptr) replication::embedding::end_log(*modules_.replica, end);

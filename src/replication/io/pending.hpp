@@ -15,6 +15,8 @@ class pending_operations {
 public:
   void add(std::uint64_t number, detail::completion<Signature> done) { rows_.insert({number, std::move(done)}); }
 
+  [[nodiscard]] bool empty() const noexcept { return rows_.size() == 0; }
+
   /// Removes the operation and returns its completion, which is empty if the operation has ended.
   [[nodiscard]] detail::completion<Signature> take(std::uint64_t number) {
     detail::completion<Signature> done;

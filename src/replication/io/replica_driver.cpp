@@ -143,13 +143,12 @@ void replica_driver::let_go() noexcept {
 
 // --- steps of the core ---
 
-/// Flushes after everything else that is ready now. Many frames then leave as one, and readers are notified once.
+/// Flushes at the end of the strand's turn. Many frames then leave as one, and readers are notified once.
 void replica_driver::after_input(time_point now) {
   transport_figures_.refresh(*this, now);
   ++inputs_;
   if (std::exchange(is_flush_due_, true)) return;
-  flush_by_ = now + flush_delay_max;
-  post_flush();
+  net::hand_over(executor(), [self = shared()] { self->flush(); });
 }
 
 /// Other replicas send their frames in batches, and so does a client that is the only one to send. A later flush would
@@ -158,8 +157,9 @@ void replica_driver::after_read(const connection& from) {
   const bool is_client = core_.is_client(from);
   if (is_client) move_to_lane(from.number);
   const bool is_one_of_many = is_client && std::exchange(last_client_, from.number) != from.number;
-  if (is_one_of_many || std::exchange(is_flush_due_, true)) return driver_base::after_read(from);
-  flush();
+  if (std::exchange(is_flush_due_, true)) return driver_base::after_read(from);
+  if (!is_one_of_many) return flush();
+  if (input([this](time_point now) { flush_by_ = now + flush_delay_max; })) post_flush();
 }
 
 /// While many clients send, each of them a little, the flush waits for a pause between their requests.
@@ -547,7 +547,7 @@ void replica_driver::put_read(pending_reads::call& call, asio::cancellation_slot
   call.number = next_request_.fetch_add(1, std::memory_order_relaxed);
   const auto self = shared();
   detail::on_cancel(slot, self, [number = call.number](replica_driver& own) { own.cancel_read(number); });
-  if (reads_.put(call)) asio::post(executor(), [self] { self->take_reads(); });
+  if (reads_.put(call)) net::hand_over(executor(), [self] { self->take_reads(); });
 }
 
 void replica_driver::take_reads() {
@@ -1058,7 +1058,7 @@ void replica_driver::end_backup(std::error_code why) {
 // --- other threads ---
 
 void replica_driver::post_step(std::function<void(core&, const step_context&)> function) {
-  post_weak([this, function = std::move(function)]() mutable { step(function); });
+  net::hand_over(executor(), [self = shared(), function = std::move(function)] { self->step(function); });
 }
 
 log_sink replica_driver::shared_log() {

@@ -1,7 +1,6 @@
 #include "replication/client/io/client_driver.hpp"
 
 #include <algorithm>
-#include <asio/post.hpp>
 #include <utility>
 
 #include "base/deadline.hpp"
@@ -81,11 +80,13 @@ void client_driver::sink::answer(request_id request, std::error_code error, cons
   // rest.
   if (own.value) own.value = own.value->compact();
   owner_.reads_.take(request)(error, std::move(own));
+  owner_.expect_calls();
 }
 
 void client_driver::sink::answer(request_id request, std::error_code error, const write_result& result) {
   if (error) return owner_.fail(request, error);
   owner_.writes_.take(request)(error, result);
+  owner_.expect_calls();
 }
 
 void client_driver::sink::answer_query(request_id request, query_result&& result) {
@@ -99,6 +100,11 @@ void client_driver::sink::answer_query(request_id request, query_result&& result
 
 void client_driver::sink::answer_plan(request_id request, const write_result& result, const bytes& outcome) {
   owner_.plans_.take(request)({}, {result, outcome});
+}
+
+/// The handler of the last answer usually makes the next call. Before that answer, an early turn would split a batch.
+void client_driver::expect_calls() {
+  if (reads_.empty() && writes_.empty()) executor().expect_calls();
 }
 
 void client_driver::fail(request_id number, std::error_code why) {
@@ -220,7 +226,7 @@ void client_driver::put(call& asked) {
   switch (inbox_.put(asked)) {
     case inbox<call>::taken::joined: return;
     case inbox<call>::taken::first:
-      asio::post(executor(), [self = std::static_pointer_cast<client_driver>(shared_from_this())] {
+      net::hand_over(executor(), [self = std::static_pointer_cast<client_driver>(shared_from_this())] {
         self->send_at_once([&] { self->take_calls(); });
       });
       return;

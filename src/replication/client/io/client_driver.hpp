@@ -125,6 +125,7 @@ private:
   void cancel_by(asio::cancellation_slot slot, request_id number);
   void put(call& asked);
   void take_calls();
+  void expect_calls();
   void begin(call& asked, time_point now);
   void cancel(request_id number);
   /// Completes a call of any kind, unless it has ended.

@@ -102,7 +102,8 @@ void chain_requests::follow_with_client(const std::shared_ptr<replica_driver>& o
   for (const member& each : host.chain.replicas)
     config.replicas.push_back(each.id.node == config.local_node ? config.local_at : each.at);
   const bool is_new = !client_;
-  if (is_new) client_.emplace(own->user_executor(), config, client_options{own->shared_log(), own->options().keys});
+  if (is_new)
+    client_.emplace(own->executor().for_sharing(), config, client_options{own->shared_log(), own->options().keys});
   const std::shared_ptr<client_driver>& driver = client_driver::of(*client_);
   driver->set_detours(host.detours);
   if (!is_new) return driver->change_replicas(std::move(config.replicas));

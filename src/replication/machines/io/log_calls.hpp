@@ -60,6 +60,8 @@ public:
   }
   void fail(ticket number, std::error_code why) { answer(number, why, Results{}...); }
 
+  [[nodiscard]] bool has_answers() const noexcept { return !answers_.empty(); }
+
   /// Posts the handlers. `ended` replaces `errc::not_running`.
   void complete(std::error_code ended) {
     const auto post = [&](ticket number, std::error_code error, Results&... results) {

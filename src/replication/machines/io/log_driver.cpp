@@ -17,6 +17,11 @@ namespace artillery::replication {
 
 namespace {
 
+/// A log shares the strand of its replica.
+asio::any_io_executor log_executor_of(const log_host& host) {
+  return host.own == nullptr ? host.executor : detail::replica_access::of(*host.own)->executor().for_sharing();
+}
+
 std::string machine_folder_of(const log_host& host) {
   if (host.own == nullptr) return {};
   const std::string& directory = detail::replica_access::of(*host.own)->options().directory;
@@ -51,7 +56,7 @@ std::shared_ptr<log_driver> make_log_driver(const log_host& host, state_machine*
 }
 
 log_driver::log_driver(const log_host& host, state_machine* machine, const log_config& config)
-    : driver_base{host.executor, {.component = "log", .log = host.log}},
+    : driver_base{log_executor_of(host), {.component = "log", .log = host.log}},
       machine_{machine},
       config_{config},
       fault_{host.own == nullptr ? host.problem : config.validate()},
@@ -176,6 +181,7 @@ void log_driver::hand_on_events() {
 
 void log_driver::pass_on_results(std::error_code ended) {
   for (const auto& [level, text] : std::exchange(reports_, {})) log(level, text);
+  if (submits_.has_answers()) executor().expect_calls();
   submits_.complete(ended);
   barriers_.complete(ended);
   reads_.complete(ended);

@@ -23,7 +23,7 @@ public:
 
   /// `wake` is posted to the strand, and must call `take`.
   log_inbox(const net::strand& to, std::function<void()> wake)
-      : mailbox_{net::mailbox::open(to)}, wake_{std::move(wake)} {}
+      : mailbox_{net::mailbox::open(to.handing_over())}, wake_{std::move(wake)} {}
 
   void put(input next) { add(std::move(next), false); }
   /// `into` must be empty; its memory is reused.
