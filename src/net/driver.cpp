@@ -212,7 +212,7 @@ struct driver_base::state final : stream_hub::observer {
   phase current_phase = phase::idle;
   bool in_core = false;
   bool is_holding_streams = false;
-  bool is_timer_outdated = false;            // by a step while the streams were held
+  std::optional<time_point> held_step_at;    // of the last step while the streams were held; it has not set the timer
   std::shared_ptr<driver_base> batch_keeps;  // set while the frames of a read are handled
   time_point batch_began;
   bool is_batch_empty = true;
@@ -511,7 +511,7 @@ bool driver_base::run_step(step what, void* context) {
     return false;
   }
   if (own.is_holding_streams) {
-    own.is_timer_outdated = true;
+    own.held_step_at = now;
   } else if (own.current_phase == state::phase::running) {
     own.arm_timer(now);
   }
@@ -526,6 +526,7 @@ void driver_base::state::poison(const char* what, const char* file, unsigned lin
 }
 
 void driver_base::state::arm_timer(time_point now) {
+  if (self.is_step_due()) return;
   const auto deadline = self.core_deadline();
   if (!deadline) return;
   // A later deadline leaves the timer as it is: if the timer fires too early, it is armed again. So does a time that
@@ -534,7 +535,7 @@ void driver_base::state::arm_timer(time_point now) {
   const auto due = *deadline > now ? *deadline : now + (stuck == 0 ? duration::zero() : stuck_pause);
   if (armed_for && *armed_for + timer_late_max > now && *armed_for <= due) return;
   armed_for = due;
-  timer.expires_after(std::chrono::ceil<std::chrono::microseconds>(due - now));
+  timer.expires_after(std::chrono::ceil<std::chrono::microseconds>(due - clock::now()));
   timer.async_wait([weak = self.weak_from_this()](std::error_code error) {
     if (auto alive = weak.lock(); alive && !error) alive->state_->timer_fired();
   });
@@ -599,7 +600,7 @@ void driver_base::send_held() {
   auto& own = *state_;
   own.is_holding_streams = false;
   if (own.streams != nullptr) own.streams->send_held();
-  if (std::exchange(own.is_timer_outdated, false) && running()) own.arm_timer(clock::now());
+  if (const auto at = std::exchange(own.held_step_at, {}); at && running()) own.arm_timer(*at);
 }
 
 void driver_base::open(std::uint64_t number, const endpoint& to) {

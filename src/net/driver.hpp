@@ -266,6 +266,8 @@ private:
   /// Called after each input, before its events are handed on: the place to publish the core's state to other threads.
   /// Like effects, it must not call the core's inputs.
   virtual void after_input(time_point /*now*/) {}
+  /// Whether the binding has scheduled another input. Only that one then computes the deadline and sets the timer.
+  [[nodiscard]] virtual bool is_step_due() const noexcept { return false; }
   /// Passes the events that the core delivered to the binding, in order.
   virtual void hand_on_events() = 0;
   virtual void drop_events() noexcept = 0;

@@ -146,6 +146,7 @@ private:
   void core_expire(time_point now) override;
   void core_transfer(const connection& which, transfer what, time_point now) override;
   [[nodiscard]] std::optional<time_point> core_deadline() const override;
+  [[nodiscard]] bool is_step_due() const noexcept override { return is_flush_due_; }
   void after_input(time_point now) override;
   void after_read(const connection& from) override;
   void post_flush();
