@@ -23,6 +23,7 @@ set(sources
   replication_core.cpp
   replication_frame.cpp
   service_records.cpp
+  shared_link.cpp
   targets.cpp
   text.cpp
   "${PROJECT_SOURCE_DIR}/src/admin/http/syntax.cpp"

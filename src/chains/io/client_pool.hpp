@@ -8,6 +8,10 @@
 #include "chains/io/router.hpp"
 #include "chains/step.hpp"
 
+namespace artillery::net {
+class shared_links;
+}
+
 namespace artillery::chains {
 
 /// Gives each route of a router what it needs: a client once the chain is used, and the node's own replica. Use it on
@@ -23,8 +27,8 @@ public:
   void set_route(action::set_route next);
   /// `own` may be null.
   void set_replica(std::size_t chain, std::shared_ptr<replication::replica> own);
-  /// The node's replicas listen here.
-  void set_port(const endpoint& bound);
+  /// The node's replicas listen here, and use these links.
+  void set_port(const endpoint& bound, std::shared_ptr<net::shared_links> links);
   /// Ends all clients, forgets their routes, and fails all calls until `resume`.
   void suspend(std::error_code why);
   void resume();
@@ -52,6 +56,7 @@ private:
   const node_config& node_;
   std::vector<entry> chains_;
   endpoint own_port_;
+  std::shared_ptr<net::shared_links> links_;
   bool is_closed_ = false;
   bool is_suspended_ = false;
 };
