@@ -95,6 +95,20 @@ TEST_CASE("each request keeps its own length, and a short gap between leases is 
   CHECK(held.requested_at() == begun + 20ms);
 }
 
+TEST_CASE("a postponed renewal does not extend the lease, and does not stretch the beat", "[replication][lease]") {
+  const time_point tick{1h};
+  replication::lease held;
+  held.asked(1, tick + 1ms, 48ms);
+  held.postpone_next_question(100ms);
+  held.granted(1, {}, tick + 2ms);
+  CHECK(held.until() == tick + 49ms);
+  CHECK(held.next_question() == tick + 100ms);
+  CHECK(held.expected_until() > tick + 100ms);
+  CHECK(held.pending(tick + 99ms) == 0ms);
+  CHECK_FALSE(held.is_postponed(tick + 10ms));
+  CHECK(held.is_postponed(tick + 49ms));
+}
+
 TEST_CASE("an authority that knows no short leases is asked for a full one", "[replication][lease]") {
   replication::view only;
   only.chain = only.epoch = 1;

@@ -39,6 +39,17 @@ TEST_CASE("a busy chain leaves a sick replica behind within eight beats", "[repl
   CHECK_FALSE(chain.is_replica(victim));
 }
 
+TEST_CASE("a stall of under four beats costs no replica, although commits replace most probes", "[replication]") {
+  const std::size_t victim = GENERATE(0U, 1U, 2U);
+  steady_chain chain;
+  chain.write_for(GENERATE(0ms, 20ms, 40ms));
+  chain.world.pause(chain.host(victim));
+  chain.write_for(170ms);
+  chain.world.resume(chain.host(victim));
+  chain.write_for(500ms);
+  CHECK(chain.new_views() == 0);
+}
+
 TEST_CASE("a cut between head and middle costs one of them", "[replication][failover]") {
   steady_chain chain;
   chain.world.cut(chain.host(0), chain.host(1));

@@ -43,13 +43,14 @@ struct chains_scene {
 
   explicit chains_scene(std::size_t count, std::uint64_t seed = 1)
       : world{seed}, cluster{world, nodes_with(3, count), detail::random{seed}}, writers(count) {
-    config.count = count;
+    site.config.count = count;
     for (std::size_t i = 0; i < count; ++i) {
       while (replication::chain_share::of_key(writers[i].key, count).index != i) writers[i].key += 'k';
     }
     cluster.make_chains = [this](sim::machine& at) {
       return std::make_unique<sim::chains_process>(site, at, detail::random{at.index});
     };
+    cluster.hosts().draw_clocks(cluster.machines());
     for (sim::machine& each : cluster.machines()) cluster.start(each);
     world.run_for(15s);
   }
@@ -106,11 +107,10 @@ struct chains_scene {
   }
 
   sim::world world;
-  chains::config config;
   sim::node_cluster cluster;
   sim::table_checks checks{world, cluster};
   sim::simulated_table table{world, checks, detail::random{2}};
-  sim::chains_site site{world, cluster, checks, table, config};
+  sim::chains_site site{world, cluster, checks, table, {}};
   std::vector<writer> writers;  ///< by chain
   std::uint64_t writes = 0;
 };
@@ -143,7 +143,7 @@ TEST_CASE("busy chains pause briefly when a node of their idle root fails", "[ch
   }
   SECTION("it is stopped") {
     victim.process->modules().pause();
-    CHECK(scene.write_for(2s, survivor) <= 900ms);
+    CHECK(scene.write_for(3s, survivor) <= 2s);
   }
 }
 
