@@ -34,6 +34,7 @@ constexpr std::array chains_steps{"starts",
                                   "leaves",
                                   "power_failures",
                                   "partitions",
+                                  "links_reset",
                                   "pauses",
                                   "slow_disks",
                                   "addresses_changed",
@@ -147,7 +148,7 @@ private:
     }
     constexpr duration event_takes = 6s;
     const auto events = static_cast<std::uint64_t>(swarm_.time / event_takes);
-    chains_year year{site_, options_, swarm_.has_damage};
+    chains_year year{site_, options_, swarm_.has_damage, swarm_.links};
     for (std::uint64_t i = 0; i < events && violations().empty(); ++i) {
       if (i == drawn % events) loss_.take_backup();
       if (!std::ranges::binary_search(options_.without, i)) year.next_event(random_for("event " + std::to_string(i)));

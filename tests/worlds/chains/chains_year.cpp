@@ -12,6 +12,8 @@ namespace artillery::sim {
 using namespace std::chrono_literals;
 
 void chains_year::next_event(detail::random random) {
+  random_ = random.fork("shared link");
+  if (random_.chance(1, 6)) reset_shared_link();
   random_ = random;
   const std::uint64_t kind = random_.below(16);
   if (kind >= 9) return of_nodes_.next_event(random_.fork("nodes"));
@@ -73,6 +75,19 @@ void chains_year::pause() {
   at.process->modules().pause();
   wait_up_to(4s);
   at.process->modules().resume();
+}
+
+/// For a moment, every stream of the data chains between two nodes breaks when it sends.
+void chains_year::reset_shared_link() {
+  const machine& one = any_machine();
+  const machine& other = any_machine();
+  if (!options_.has(fault_family::reset) || &one == &other) return;
+  site_.cluster.note("links_reset", one);
+  link_faults broken = links_;
+  broken.stream_reset = 1'000;
+  site_.cluster.hosts().set_chain_faults(one.index, other.index, broken);
+  wait_up_to(random_.chance(1, 2) ? 60ms : 600ms);
+  site_.cluster.hosts().set_chain_faults(one.index, other.index, links_);
 }
 
 void chains_year::cut_off_table() {

@@ -171,6 +171,24 @@ void node_hosts::follow_clock(const machine& of) {
   world_.schedule(world_.now() + slewed_clock::phase, [this, &of] { follow_clock(of); });
 }
 
+void node_hosts::set_chain_faults(std::size_t one, std::size_t other, const link_faults& faults) {
+  const auto chain_hosts = [this](std::size_t index) {
+    std::vector<host> found;
+    for (const auto& [at, each] : host_at_) {
+      const bool is_of_chains = at.port() >= static_cast<std::uint16_t>(machine::port::chains);
+      if (is_of_chains && std::ranges::count(hosts_of_[index], each) != 0) found.push_back(each);
+    }
+    return found;
+  };
+  const std::vector<host> others = chain_hosts(other);
+  for (const host here : chain_hosts(one)) {
+    for (const host there : others) {
+      world_.set_faults(here, there, faults);
+      world_.set_faults(there, here, faults);
+    }
+  }
+}
+
 void node_hosts::partition(const std::vector<std::size_t>& one_side) {
   std::vector<host> hosts;
   for (const std::size_t each : one_side) hosts.insert(hosts.end(), hosts_of_[each].begin(), hosts_of_[each].end());

@@ -43,6 +43,8 @@ public:
   /// Blocks all traffic of one port, as a firewall does, until the world heals.
   void block(const endpoint& at) { world_.isolate(host_at_.at(at)); }
   void partition(const std::vector<std::size_t>& one_side);
+  /// Sets the faults between the data chains and their clients at two machines, in both directions.
+  void set_chain_faults(std::size_t one, std::size_t other, const link_faults& faults);
   /// In a third of the runs, lets time services slew the clocks of the machines. Call it before any time has passed.
   void draw_clocks(std::vector<machine>& machines);
 
