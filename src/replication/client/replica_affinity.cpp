@@ -90,10 +90,11 @@ client_peer& replica_affinity::find_home(std::span<client_peer* const> usable, s
   return *home;
 }
 
-/// Spreading must gain a fifth. It also applies while a trial has no result: such slow or rare reads form no batches.
+/// Spreading must gain a fifth. It also applies if reads are too slow or too rare for the trials to show anything.
 bool replica_affinity::spreads(time_point now) const noexcept {
   if (now < spreading_.ends_at) return now >= staying_.ends_at;
-  return staying_.reads == 0 || 5 * spreading_.mean() < 4 * staying_.mean();
+  if (staying_.reads == 0 || staying_.mean() > trial_length / 4) return true;
+  return 5 * spreading_.mean() < 4 * staying_.mean();
 }
 
 void replica_affinity::on_answer(const client_request& read, client_peer& from, time_point now) noexcept {
