@@ -640,7 +640,7 @@ void core::expire_roll_call(const step_context& step) {
   }
   for (const node_id& id : due.failed) declare_failed(*roster_.table().find(id), step, false);
   // More members may have failed since they answered.
-  if (!due.failed.empty() && !mutant(mutation::single_roll_call)) roll_call_.start(detector_, step);
+  if (due.has_failures && !mutant(mutation::single_roll_call)) roll_call_.start(detector_, step);
   if (!due.has_contact || mutant(mutation::suspicions_stay_lost)) return;
   for (const member_row& row : table()) {
     const bool is_suspect = row.standing.state == member_state::suspect;

@@ -204,9 +204,11 @@ roll_call::actions roll_call::finish(failure_detector& detector, const step_cont
   const bool lacks_datagrams = stream_acks_ > helpers_.size();
   for (const entry& one : entries_) {
     const member_row* row = awaited(one, step.members);
+    result.has_failures |= has_result && !one.has_answered && row == nullptr;
     if (row == nullptr || !(has_result || (pass_ == roll_last_pass && row->is_silent()))) continue;
     if (one.had_stream || !(lacks_datagrams || row->path.is_blocked())) result.failed.push_back(one.id);
   }
+  result.has_failures |= !result.failed.empty();
   if (has_result && result.has_contact && !mutant(mutation::dead_helpers_count)) detector.reset_health();
   cut_off_until_ = std::exchange(*this, {}).cut_off_until_;
   return result;

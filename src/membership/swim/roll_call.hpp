@@ -29,6 +29,7 @@ public:
     std::vector<call> pings;
     std::vector<node_id> failed;  ///< must not be gossiped: this node may be the one that is cut off
     bool has_contact = false;     ///< the roll call has ended, and some members have answered
+    bool has_failures = false;    ///< it has ended with failed members, even if suspicions had found them all
   };
 
   /// Starts a roll call, unless one is running.
