@@ -84,6 +84,7 @@ nav:
       - internals/many-chains.md
       - internals/wire-format.md
       - internals/storage-format.md
+      - internals/disk-writes.md
       - internals/deleting-data.md
       - internals/verification.md
       - Simulating: internals/simulating.md
