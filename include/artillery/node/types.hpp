@@ -51,7 +51,7 @@ enum class timing_preset : std::uint8_t {
 enum class read_routing : std::uint8_t {
   /// This node's own replica, in the same process, whenever it can answer. Otherwise another replica.
   own_replica,
-  any,         ///< a random replica for each read
+  any,         ///< the client chooses: see `replication::routing::any`
   round_robin  ///< each replica in turn
 };
 

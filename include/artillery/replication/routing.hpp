@@ -21,7 +21,7 @@ public:
   };
 
   constexpr routing() noexcept = default;
-  /// Selects a random replica for each read.
+  /// Lets the client choose. It reads at one replica at a time, avoids slow ones, and uses several if that is faster.
   [[nodiscard]] static constexpr routing any() noexcept { return {kind::any, {}}; }
   /// Selects each replica in turn.
   [[nodiscard]] static constexpr routing round_robin() noexcept { return {kind::round_robin, {}}; }

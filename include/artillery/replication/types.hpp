@@ -349,11 +349,11 @@ struct replica_config {
   /// which others depend.
   bool is_always_busy = false;
   /// If true, this is one of many chains, and `chain` is a `chain_share::number`. The head refuses keys of other
-  /// chains. All such replicas of a machine renew their leases at the same moments, so that an authority can batch
-  /// them.
+  /// chains. All such replicas of a machine renew their leases and send their probes at the same moments, so that
+  /// these can be batched.
   bool is_one_of_many = false;
-  /// Maximum time for which the tail of a chain without disks holds back an acknowledgement (default: 4 ms; at most
-  /// 1 s). It does so only while writes follow each other closely, and no watch or read waits for them. Writers never
+  /// Maximum time for which the tail holds back an acknowledgement (default: 4 ms; at most 1 s). It does so only while
+  /// writes follow each other closely, and no watch, read or caller of a replicated log waits for them. Writers do not
   /// wait for it. Objects stay dirty at the other replicas for that time. 0 turns it off.
   duration ack_delay_max = std::chrono::milliseconds{4};
   /// Memory that this replica shares with others of its process. Not set (default): no limit.
