@@ -38,7 +38,6 @@ core::core(const replica_config& config, detail::random random, storage where)
       persistence_{where},
       links_{config_, random_.next()},
       settings_{config_, where},
-      pipeline_{config_},
       reads_{config.waiting_reads_max},
       authority_{config_},
       reconfiguration_{config_} {}
@@ -298,7 +297,7 @@ void core::handle_append(const connection& from, const frame_header& header, con
   if (feeds_me && !ledger_.is_whole())
     return act_on(catch_up_.on_records(*records, ledger_, persistence_, step), from, step);
   if (feeds_me) catch_up_.follow_tail(persistence_, step);
-  pipeline_.note_records(header.flags);
+  if (!records->empty()) pipeline_.demand().note_records(records->back().seq, header.flags);
   std::size_t prefetched = 0;
   for (std::size_t i = 0; i < records->size(); ++i) {
     if (i == prefetched && step.direct != nullptr) prefetched += step.direct->prefetch(std::span{*records}.subspan(i));
@@ -374,6 +373,7 @@ void core::handle_ack(const connection& from, const bytes& frame, const replica_
     return malformed(from, step);
   }
   if (ack->tail_opened) place_.note_tail_opened();
+  if (ack->is_head_told) pipeline_.note_head_told(ack->watermark);
   commit_to(ack->watermark, step);
 }
 
@@ -383,10 +383,9 @@ void core::handle_committed(const connection& from, const bytes& frame, const re
   if (!watermark || !may_be_told || from.number != links_.to_tail().number() || *watermark > log().last_seq()) {
     return malformed(from, step);
   }
-  if (place_.is_head()) {
-    pipeline_.answered_early(*watermark);
-    return write_path::answer_early(*watermark, ledger_, step);
-  }
+  if (place_.is_head() && mutant(mutation::notice_beyond_commit)) return commit_to(pipeline_.sent(), step);
+  // R5. The head keeps what it may still have to send, such as the records of an earlier epoch before the welcome.
+  if (place_.is_head()) return commit_to(std::min(*watermark, pipeline_.sent()), step);
   catch_up_.follow_tail(persistence_, step);
   commit_to(*watermark, step);
 }
@@ -528,7 +527,9 @@ void core::flush(const step_context& given, bool keeps_writes) {
   if (!feeds_.empty()) feeds_.send_refusals(step);
   if (!feeds_.empty()) feeds_.measure(ledger_, step);
   if (place_.has_successor()) {
-    if (!keeps_writes) pipeline_.send_records(awaits_commits(), ledger_, links_, step);
+    if (awaits_commits() && pipeline_.demand().note_waiter(ledger_.commit(), step))
+      reads_.hurry_tail(links_.to_tail(), step);
+    if (!keeps_writes) pipeline_.send_records(ledger_, links_, step);
     if (place_.waits_for_disks()) pipeline_.send_durable(persistence_.durable(ledger_, place_), links_, step);
     reads_.query_tail(links_.to_tail(), step);
   }
@@ -678,7 +679,7 @@ void core::put_in_force(const chosen_view& chosen, const replica_step& step) {
   links_.begin_epoch(step);
   settings_.begin_epoch();
   space_.begin_epoch(place_);
-  pipeline_.begin_epoch(ledger_, step.now);
+  pipeline_.begin_epoch(ledger_, step);
   watches_.begin_epoch(from.was_replica, ledger_);
   detector_.begin_epoch(step);
   reconfiguration_.begin_epoch(from.before, step);

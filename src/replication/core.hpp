@@ -168,7 +168,7 @@ public:
   /// model/log_window.hpp has the log's write and query.
   void set_log(bool is_attached, const machines::copy_facts& copy) noexcept { attached_.set(is_attached, copy); }
   /// Reports whether a caller at this node waits for the commits of its log. If none does, they may arrive up to
-  /// `ack_delay_max` late. It applies to the records that this replica passes on afterwards. No flush needs to follow.
+  /// `ack_delay_max` late. The next flush ends such a delay.
   void set_log_awaited(bool is_awaited) noexcept { attached_.set_awaited(is_awaited); }
   /// Calls the log of the node whose replica listens at `to`. `call_ended(request, …)` follows once, now or later.
   /// Calls that are open together have no order. Errors:
@@ -208,8 +208,6 @@ public:
 
   // --- for checks of invariants ---
   [[nodiscard]] const replication::log& log() const noexcept { return ledger_.log(); }
-  /// Returns the number of records for which clients wait. The log also has answered ones, until their acknowledgement.
-  [[nodiscard]] std::size_t unanswered() const noexcept { return pipeline_.unanswered(ledger_); }
   [[nodiscard]] const replication::sessions& sessions() const noexcept { return ledger_.sessions(); }
   [[nodiscard]] const view& in_force() const noexcept { return place_.view(); }
   [[nodiscard]] const replica_id& self() const noexcept { return place_.self(); }

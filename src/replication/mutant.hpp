@@ -49,7 +49,10 @@ enum class mutation : std::uint8_t {
   series_skips_refused,             ///< R10: the head goes on with a series after a put that it has refused
   series_beyond_results,            ///< R10: a client sends a series with more puts than the head keeps results
   delayed_ack_without_timer,        ///< R5: a delayed acknowledgement waits for the next input
+  notice_beyond_commit,             ///< R5: at the tail's notice, the head commits all that it has sent
+  upkeep_misses_frames,             ///< a flush skips its upkeep after any frame
   no_gate,                          ///< R8: a new tail opens at once, though others may still hold a lease
+  upkeep_misses_usage,              ///< a flush does not examine the space after a write or a measurement
   commits_before_opening,           ///< R8: a new tail commits new records before its gate ends
   exposes_before_opening,           ///< R8: a new tail reports its watermark before it opens, even without the right to
   right_by_position,                ///< R8: the former tail may report its watermark, even if it never had the right to

@@ -89,7 +89,22 @@ TEST_CASE("the chain checks detect a replica whose data differs from that of its
 TEST_CASE("the chain checks detect a watermark that decreases or is too high", "[replication][checks]") {
   CHECK(check_commit_order(after([](auto& m) { m[0].commit = 1; })));
   CHECK(check_commit_order(after([](auto& m) { m[2].commit = 3; })));
-  CHECK(check_commit_order(after([](auto& m) { m[1].commit = m[1].commit_before = 1; })));
+  CHECK(check_commit_order(
+      after([](auto& m) { m[1].commit = m[1].commit_before = m[2].commit = m[2].commit_before = 1; })));
+  CHECK(check_commit_order(after([](auto& m) {
+    m.push_back(m.back());
+    m[2].commit = m[2].commit_before = 1;
+  })));
+}
+
+TEST_CASE("the chain checks let the head be ahead of its successor by what one link carries", "[replication][checks]") {
+  chain_members members = after([](auto& m) { m[1].commit = m[1].commit_before = 0; });
+  members[1].log_size = 2;
+  members[1].log_weight = limits.link_bytes_max;
+  CHECK_FALSE(check_commit_order(members));
+  CHECK_FALSE(check_memory_bounds(members, limits));
+  ++members[1].log_weight;
+  CHECK(check_memory_bounds(members, limits));
 }
 
 TEST_CASE("the chain checks detect a replica that lacks a committed record", "[replication][checks]") {

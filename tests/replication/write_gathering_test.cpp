@@ -37,7 +37,7 @@ TEST_CASE("the head waits until all clients have written again, but not longer t
   }
 }
 
-TEST_CASE("the head does not count a writer that it has answered before the acknowledgement", "[replication]") {
+TEST_CASE("the head commits at the tail's notice or the acknowledgement, whichever is first", "[replication]") {
   simulated_healing_chain chain{simulated_healing_chain::setup{.length = 3, .sync_takes_max = 200us}};
   chain.put("k", "acknowledged");
   chain.world.run_for(5ms);
@@ -45,15 +45,14 @@ TEST_CASE("the head does not count a writer that it has answered before the ackn
   chain.world.hold(chain.host(1), chain.host(0));
   chain.put("k", "answered on the tail's watermark");
   chain.world.run_for(5ms);
-  REQUIRE(head.log().size() == 1);
-  CHECK(head.unanswered() == 0);
+  CHECK(head.log().empty());
 
   chain.world.hold(chain.host(2), chain.host(0));
   const auto next = chain.begin_put("k", "answered on the acknowledgement");
   chain.world.run_for(5ms);
-  CHECK(head.unanswered() == 1);
+  CHECK(head.log().size() == 1);
   chain.world.release(chain.host(1), chain.host(0));
   REQUIRE(chain.written(next));
   chain.world.run_for(5ms);
-  CHECK(head.unanswered() == 0);
+  CHECK(head.log().empty());
 }

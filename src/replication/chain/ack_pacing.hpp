@@ -11,25 +11,32 @@
 
 namespace artillery::replication {
 
-/// Decides when the tail acknowledges. Its writers have their answers by then, and an acknowledgement costs a message
+/// Decides when a replica acknowledges. The writers have their answers by then, and an acknowledgement costs a message
 /// at each replica. So while commits follow each other closely and nobody waits for one, several share an
 /// acknowledgement. That is safe: the other replicas only keep their objects dirty for longer.
 class ack_pacing {
 public:
+  /// After somebody has waited for a commit, nothing is delayed for this many times `delay_max`.
+  static constexpr int prompt_delays = 100;
+
   /// `delay_max`: see `replica_config::ack_delay_max`.
   explicit ack_pacing(duration delay_max) noexcept : delay_max_{delay_max} {}
 
   /// A replica has read a dirty object, and will probably do so again.
   void note_query(time_point now) noexcept { queried_at_ = now; }
   void note_commits(time_point now) noexcept {
-    const bool is_close = std::exchange(committed_at_, now) > now - delay_max_ / 2;
-    close_commits_ = is_close ? std::min(close_commits_ + 1, close_commits_min) : 0;
+    const time_point before = std::exchange(committed_at_, now);
+    if (before > now - delay_max_ / 2) {
+      close_commits_ = std::min(close_commits_ + 1, 2 * close_commits_min);
+    } else {
+      close_commits_ = before > now - pause_delays * delay_max_ ? close_commits_ / 2 : 0;
+    }
   }
 
   /// Call this while an acknowledgement is owed. Returns whether it waits. If not, it must be sent now.
   [[nodiscard]] bool waits(bool is_awaited, time_point now) noexcept {
     // After half of the time it goes with the next commit, which is cheaper than a timer.
-    if (!is_awaited && close_commits_ == close_commits_min && queried_at_ < now - delays_after_query * delay_max_ &&
+    if (!is_awaited && close_commits_ >= close_commits_min && queried_at_ < now - prompt_delays * delay_max_ &&
         acked_at_ > now - delay_max_ / 2) {
       due_at_ = acked_at_ + delay_max_;
       return true;
@@ -55,8 +62,8 @@ public:
 private:
   /// A few writes in a row are still acknowledged at once.
   static constexpr std::size_t close_commits_min = 8;
-  /// For this many times `delay_max` after a query, nothing waits.
-  static constexpr int delays_after_query = 100;
+  /// A longer pause between commits, in units of `delay_max`, ends the row. A shorter one may be a slow sync.
+  static constexpr int pause_delays = 2;
 
   duration delay_max_;
   std::size_t close_commits_ = 0;

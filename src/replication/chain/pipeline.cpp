@@ -1,6 +1,7 @@
 #include "replication/chain/pipeline.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "base/deadline.hpp"
@@ -23,22 +24,25 @@ bool has_ample_room(const ledger& data, const replica_config& config) noexcept {
   return data.log().weight() <= std::min({weight_max, config.link_bytes_max / 4, config.window_bytes_max / 4});
 }
 
+/// The head needs the acknowledgement of a middle replica only if the tail's notice is lost. So that may wait longer.
+duration ack_delay_at(const replica_step& step) noexcept {
+  const duration at_tail = step.config.ack_delay_max;
+  return step.place.is_tail() ? at_tail : std::min<duration>(4 * at_tail, std::chrono::milliseconds{16});
+}
+
 }  // namespace
 
-void pipeline::begin_epoch(const ledger& data, time_point now) noexcept {
+void pipeline::begin_epoch(const ledger& data, const replica_step& step) noexcept {
   sent_ = data.log().committed().seq;
   sent_weight_ = 0;
   sent_durable_ = 0;
-  answered_ = 0;
+  demand_.begin_epoch(data.log().last_seq());
+  pacing_ = ack_pacing{ack_delay_at(step)};
+  head_told_ = 0;
   answerable_ = 0;
   last_commit_ = 0;
   fenced_ = false;
-  progress_at_ = now;
-}
-
-std::size_t pipeline::unanswered(const ledger& data) const noexcept {
-  const std::uint64_t last = data.log().last_seq();
-  return static_cast<std::size_t>(last - std::clamp(answered_, data.commit(), last));
+  progress_at_ = step.now;
 }
 
 bool pipeline::reconcile(const welcome& peer, const ledger& data, const replica_step& step) {
@@ -60,14 +64,14 @@ void pipeline::resume(const welcome& peer, const ledger& data, const replica_ste
     sent_weight_ += data.log().at(seq).record.weight();
 }
 
-void pipeline::send_records(bool awaits_commits, const ledger& data, const link_table& links,
-                            const replica_step& step) {
+void pipeline::send_records(const ledger& data, const link_table& links, const replica_step& step) {
   if (sent_ >= data.log().last_seq()) return;
-  const bool may_wait = !awaits_commits && !is_awaited_above_ && !step.place.waits_for_disks() &&
-                        step.config.ack_delay_max > duration{0} && has_ample_room(data, step.config);
-  while (links.successor().can_send() && sent_ < data.log().last_seq() && sent_weight_ < step.config.link_bytes_max) {
+  const bool lacks_room = !has_ample_room(data, step.config);
+  const auto has_more = [&] { return sent_ < data.log().last_seq() && sent_weight_ < step.config.link_bytes_max; };
+  while (links.successor().can_send() && has_more()) {
+    const std::uint64_t sent_before = sent_;
     append_encoder records{step.scratch, step.place.epoch(), sent_ + 1, links.successor_speaks()};
-    while (sent_ < data.log().last_seq() && records.count() < records_at_once()) {
+    while (has_more() && records.count() < records_at_once()) {
       const record& next = data.log().at(sent_ + 1).record;
       if (records.count() > 0 && records.size() + next.weight() > step.config.append_bytes_max) break;
       const bool sends_suffixes = links.successor_speaks() >= stream_version_with_large_records && has_appends(next);
@@ -75,11 +79,10 @@ void pipeline::send_records(bool awaits_commits, const ledger& data, const link_
       sent_weight_ += next.weight();
       ++sent_;
     }
-    records.finish(may_wait ? flag_ack_may_wait : 0);
+    records.finish(demand_.mark(sent_before, sent_, lacks_room, step));
     ++step.counters.append_frames;
     step.send_encoded(links.successor().number());
   }
-  if (sent_ == data.log().last_seq()) is_awaited_above_ = false;
 }
 
 void pipeline::send_durable(std::uint64_t durable, const link_table& links, const replica_step& step) {
@@ -99,16 +102,15 @@ void pipeline::accepted(std::uint64_t stream, const hello& peer, std::uint64_t c
 
 void pipeline::acknowledge(std::uint64_t commit, bool are_answered, link_table& links, const replica_step& step) {
   if (step.place.is_tail()) tell_writers(commit, are_answered, links, step);
+  if (std::exchange(last_commit_, commit) < commit) pacing_.note_commits(step.now);
   const bool has_opened = step.place.is_managed() && sent_opened_ != step.place.tail_opened();
   if (links.predecessor() == 0 || (acked_ >= commit && !has_opened)) return;
-  if (step.place.is_tail() && !step.place.waits_for_disks()) {
-    const bool is_awaited = std::exchange(is_awaited_above_, false) || has_opened || answerable_ < commit;
-    if (pacing_.waits(is_awaited, step.now)) return;
-  }
+  if (holds_ack_back(commit, has_opened, step)) return;
   ++step.counters.acks;
   acked_ = commit;
   sent_opened_ = step.place.tail_opened();
-  step.send(links.predecessor(), watermark_ack{.watermark = commit, .tail_opened = sent_opened_});
+  step.send(links.predecessor(),
+            watermark_ack{.watermark = commit, .tail_opened = sent_opened_, .is_head_told = head_told_ >= commit});
 }
 
 void pipeline::report_progress(const ledger& data, const link_table& links, const replica_step& step) {
@@ -151,16 +153,23 @@ std::size_t pipeline::records_at_once() const noexcept {
   return refusal_.times > 0 ? 1 : append_records_max;
 }
 
-void pipeline::tell_writers(std::uint64_t commit, bool are_answered, link_table& links, const replica_step& step) {
-  if (last_commit_ < commit) pacing_.note_commits(step.now);
-  // With disks, the head gathers writes by the number of those that wait. So it is always told.
-  const bool are_all_answered = are_answered && std::max(answerable_, acked_) >= last_commit_;
-  if (are_all_answered && !step.place.waits_for_disks()) answerable_ = commit;
-  if (answerable_ < commit && send_commit_to_head(commit, links, step)) answerable_ = commit;
-  last_commit_ = commit;
+/// The tail delays for all replicas. The head's successor delays what the head has already got from the tail.
+bool pipeline::holds_ack_back(std::uint64_t commit, bool has_opened, const replica_step& step) noexcept {
+  if (!step.place.is_tail() && step.place.position() != 1) return false;
+  const bool head_needs_it = (step.place.is_tail() ? answerable_ : head_told_) < commit;
+  return pacing_.waits(has_opened || head_needs_it || demand_.is_ack_awaited_after(acked_), step.now);
 }
 
-/// The tail tells the head directly what it has committed, since clients wait for the answers of the head. An
+void pipeline::tell_writers(std::uint64_t commit, bool are_answered, link_table& links, const replica_step& step) {
+  // With disks, the head gathers writes by the number of those that wait. So it is always told.
+  const bool head_waits =
+      step.place.waits_for_disks() || (demand_.is_awaited_after(last_commit_) && !demand_.is_ack_awaited_after(acked_));
+  const bool are_all_answered = are_answered && std::max(answerable_, acked_) >= last_commit_;
+  if (are_all_answered && !head_waits) answerable_ = commit;
+  if (answerable_ < commit && send_commit_to_head(commit, links, step)) answerable_ = head_told_ = commit;
+}
+
+/// The tail tells the head directly what it has committed, so that the head commits and answers its clients. An
 /// acknowledgement takes a step for each replica between them. Returns whether the head has been told.
 bool pipeline::send_commit_to_head(std::uint64_t commit, link_table& links, const replica_step& step) const {
   if (step.place.position() < 2) return false;

@@ -7,6 +7,7 @@
 #include "base/deadline.hpp"
 #include "base/state_hash.hpp"
 #include "replication/chain/ack_pacing.hpp"
+#include "replication/chain/commit_demand.hpp"
 #include "replication/chain/ledger.hpp"
 #include "replication/chain/link_table.hpp"
 #include "replication/chain/placement.hpp"
@@ -18,9 +19,8 @@ namespace artillery::replication {
 /// Sends records down the chain and watermarks up (R4, R5), and notices when that flow stops.
 class pipeline {
 public:
-  explicit pipeline(const replica_config& config) noexcept : pacing_{config.ack_delay_max} {}
-
-  void begin_epoch(const ledger& data, time_point now) noexcept;
+  void begin_epoch(const ledger& data, const replica_step& step) noexcept;
+  [[nodiscard]] commit_demand& demand() noexcept { return demand_; }
 
   // --- down the chain ---
 
@@ -30,16 +30,10 @@ public:
   void resume(const welcome& peer, const ledger& data, const replica_step& step);
   /// Whether the successor will never take the next record.
   [[nodiscard]] bool is_refused() const noexcept { return refusal_.times >= refusal::times_max; }
-  /// Records have arrived from the predecessor, with these flags of their frame.
-  void note_records(std::uint8_t flags) noexcept { is_awaited_above_ |= (flags & flag_ack_may_wait) == 0; }
-  /// `awaits_commits`: somebody at this replica waits for commits, besides the writers.
-  void send_records(bool awaits_commits, const ledger& data, const link_table& links, const replica_step& step);
+  void send_records(const ledger& data, const link_table& links, const replica_step& step);
   void send_durable(std::uint64_t durable, const link_table& links, const replica_step& step);
   /// Newest record sent to the successor.
   [[nodiscard]] std::uint64_t sent() const noexcept { return sent_; }
-  /// The tail has sent its watermark to this head, which has answered the writes up to there.
-  void answered_early(std::uint64_t watermark) noexcept { answered_ = watermark; }
-  [[nodiscard]] std::size_t unanswered(const ledger& data) const noexcept;
   /// The record is committed, so it no longer counts as in flight.
   void release(const record& done) noexcept {
     if (done.seq <= sent_) sent_weight_ -= done.weight();
@@ -51,6 +45,8 @@ public:
   void accepted(std::uint64_t stream, const hello& peer, std::uint64_t commit, const placement& place) noexcept;
   /// `are_answered`: this tail has itself answered the writes of all commits since the last call.
   void acknowledge(std::uint64_t commit, bool are_answered, link_table& links, const replica_step& step);
+  /// The successor reports that the tail has sent this watermark directly to the head.
+  void note_head_told(std::uint64_t watermark) noexcept { head_told_ = watermark; }
   /// Another replica has asked this tail for its watermark.
   void note_query(time_point now) noexcept { pacing_.note_query(now); }
   [[nodiscard]] bool delays_ack() const noexcept { return pacing_.is_waiting(); }
@@ -72,6 +68,7 @@ public:
 private:
   void note_refusal(const welcome& peer, const ledger& data, const replica_step& step);
   [[nodiscard]] std::size_t records_at_once() const noexcept;
+  [[nodiscard]] bool holds_ack_back(std::uint64_t commit, bool has_opened, const replica_step& step) noexcept;
   void tell_writers(std::uint64_t commit, bool are_answered, link_table& links, const replica_step& step);
   [[nodiscard]] bool send_commit_to_head(std::uint64_t commit, link_table& links, const replica_step& step) const;
   [[nodiscard]] std::optional<time_point> stops_at(const ledger& data, const link_table& links, const placement& place,
@@ -80,7 +77,6 @@ private:
   std::uint64_t sent_ = 0;
   std::size_t sent_weight_ = 0;     // of the records that are sent and not committed
   std::uint64_t sent_durable_ = 0;  // last value sent to the successor over this stream
-  std::uint64_t answered_ = 0;      // only the driver reads it, so it is not hashed
   refusal refusal_;
   bool fenced_ = false;
 
@@ -88,11 +84,12 @@ private:
   bool sent_opened_ = false;  // `tail_opened` of the last acknowledgement
   std::uint64_t head_ = 0;    // at the tail: the stream on which the head asks for watermarks
 
-  // These only decide when the tail acknowledges, and whether it first sends `committed` to the head.
-  bool is_awaited_above_ = false;  // the commit of a record that is not passed on or acknowledged yet
+  // These only decide when a replica acknowledges, and whether the tail first sends `committed` to the head.
+  commit_demand demand_;
+  std::uint64_t head_told_ = 0;    // the watermark of the last `committed`
   std::uint64_t answerable_ = 0;   // at the tail: the writers up to here need no acknowledgement for their answers
-  std::uint64_t last_commit_ = 0;  // likewise: at the last flush
-  ack_pacing pacing_;
+  std::uint64_t last_commit_ = 0;  // at the last flush
+  ack_pacing pacing_{duration{0}};
 
   time_point progress_at_{};  // when the watermark last rose
   bool stopped_ = false;

@@ -313,15 +313,6 @@ bool write_path::is_settled(const asker& who, const record& done, const ledger& 
          links.is_client(who.stream);
 }
 
-void write_path::answer_early(std::uint64_t watermark, ledger& data, const replica_step& step) {
-  for (std::uint64_t seq = data.commit() + 1; seq <= watermark; ++seq) {
-    data.waiting_for(seq).erase_if([&](const asker& who) {
-      if (who.stream != 0) answer(who, data.log().at(seq).record, step);
-      return who.stream != 0;
-    });
-  }
-}
-
 reply_status write_path::store_failed(const bytes& key, const store_failure& why, const write_step& step) {
   if (why.why() == store_failure::kind::full) return reply_status::full;
   store_trouble& trouble = step.data.trouble();

@@ -70,10 +70,6 @@ public:
   /// Whether the client has shown that it no longer waits for this record, since the tail has answered it.
   [[nodiscard]] static bool is_settled(const asker& who, const record& done, const ledger& data,
                                        const link_table& links) noexcept;
-  /// The tail has told the head its watermark. The records stay until the acknowledgement arrives from the successor:
-  /// the log limits what the other replicas hold. Callers in this process wait for that, too. They would read at once,
-  /// and the object is still dirty.
-  static void answer_early(std::uint64_t watermark, ledger& data, const replica_step& step);
   /// Returns the answer to a write that the store has not taken. `busy` does not end the write, since an earlier
   /// attempt may still be in flight and may succeed.
   [[nodiscard]] static reply_status store_failed(const bytes& key, const store_failure& why, const write_step& step);

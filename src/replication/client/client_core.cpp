@@ -486,9 +486,9 @@ void client_core::send_write(client_request& op, time_point now, client_effects&
   peers_.send(*to, request, out);
 }
 
-/// The tail can answer a single write sooner than the head.
+/// The tail can answer a single write sooner than the head, unless the head is on the client's own node.
 void client_core::listen_at_tail(client_effects& out) {
-  if (peers_.replicas().size() < 2) return;
+  if (peers_.replicas().size() < 2 || peers_.head()->node == config_.local_node) return;
   client_peer& tail = peers_.replicas().back();
   if (tail.stream.listens_for == session_.id() || !tail.link.can_send() ||
       tail.stream.version < stream_version_with_tail_answers)

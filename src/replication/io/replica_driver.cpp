@@ -224,7 +224,7 @@ bool replica_driver::gathers_writes(time_point now) {
   const view& chain = core_.in_force();
   const bool is_head = !chain.replicas.empty() && chain.replicas.front().id == core_.self();
   if (!has_disk() || !is_head || chain.storage == storage_mode::memory) return false;
-  return disk_.gathers_writes(core_.log().last_seq(), core_.unanswered(), now);
+  return disk_.gathers_writes(core_.log().last_seq(), core_.log().size(), now);
 }
 
 void replica_driver::core_receive(const connection& from, const bytes& message, time_point now) {

@@ -47,6 +47,10 @@ public:
     ++step.counters.watermark_queries;
     step.send(to_tail.number(), watermark_query{queries_.ask()});
   }
+  /// Sends a query without reads, unless one is due or in flight. Any query makes the tail acknowledge at once.
+  void hurry_tail(const outgoing_link& to_tail, const replica_step& step) {
+    if (queries_.size() == 0 && to_tail.can_send()) step.send(to_tail.number(), watermark_query{queries_.ask()});
+  }
   /// At the tail: answers such a query.
   void send_watermark(std::uint64_t stream, const watermark_query& asked, const read_step& step);
   void on_watermark(const watermark_reply& reply, const read_step& step);

@@ -456,8 +456,12 @@ std::vector<record> decode_records(const frame& encoded, const version& first, s
   return *std::move(records);
 }
 
+/// A flag in the header, where older releases ignore it.
+constexpr std::byte flag_head_told{1};
+
 void encode(frame& out, std::uint64_t epoch, const watermark_ack& message) {
   begin(out, frame_kind::ack, epoch).put(message.watermark).put(message.tail_opened);
+  if (message.is_head_told) out.header[1] = flag_head_told;
 }
 
 std::optional<watermark_ack> decode_ack(bytes_view in) noexcept {
@@ -466,6 +470,7 @@ std::optional<watermark_ack> decode_ack(bytes_view in) noexcept {
   result.watermark = body.take<std::uint64_t>();
   result.tail_opened = body.take<bool>();
   if (!body.complete()) return std::nullopt;
+  result.is_head_told = (in[1] & flag_head_told) != std::byte{0};
   return result;
 }
 

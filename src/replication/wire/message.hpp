@@ -54,6 +54,8 @@ enum class frame_kind : std::uint8_t {
 inline constexpr std::uint8_t frame_kind_max = 26;
 /// A flag of an append: no replica above waits for the commit of these records. Older releases ignore it.
 inline constexpr std::uint8_t flag_ack_may_wait = 1;
+/// A flag of an append: only the head waits for these commits, and it commits at the tail's `committed`.
+inline constexpr std::uint8_t flag_notice_suffices = 2;
 
 /// The newest version of these frames. Version 1 has no frames of kind `settings`. A peer that speaks only version 1
 /// ends the stream when it receives one.
@@ -184,7 +186,8 @@ struct frame_header {
 
 struct watermark_ack {
   std::uint64_t watermark = 0;
-  bool tail_opened = false;  // in this epoch: only its replicas can hold a lease
+  bool tail_opened = false;   // in this epoch: only its replicas can hold a lease
+  bool is_head_told = false;  // the tail has also sent this watermark directly to the head
 };
 
 struct watermark_query {

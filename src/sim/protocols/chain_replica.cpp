@@ -425,9 +425,10 @@ void replica_program::flush(time_point now, network_effects& out) {
   step(now, out, [&](const step_context& at) { core_.flush(at, gathers); });
   if (core_.delays_ack() && !delayed_ack) {
     ++delayed_acks_;
-    ARTILLERY_INVARIANT(core_.in_force().storage == storage_mode::memory);
+    const bool is_tail = core_.in_force().replicas.back().id == core_.self();
     // Without a timer, the acknowledgement would wait for some other input.
-    ARTILLERY_INVARIANT(core_.next_deadline().value_or(time_point::max()) <= now + config_.ack_delay_max);
+    ARTILLERY_INVARIANT(core_.next_deadline().value_or(time_point::max()) <=
+                        now + (is_tail ? 1 : 4) * config_.ack_delay_max);
   }
   published_->publish(core_.serving());
   if (engine_) engine_->after_step(core_, now);

@@ -25,6 +25,8 @@ bool look_at(const replication::core& core, chain_member& seen) {
   const bool has_new_records = seen.last != log.last_seq();
   seen.epoch_before = seen.epoch;
   seen.epoch = serving.epoch;
+  for (std::uint64_t seq = std::max(seen.last, log.committed().seq) + 1; seq <= log.last_seq(); ++seq)
+    seen.record_weight_max = std::max(seen.record_weight_max, log.at(seq).record.weight());
   seen.last = log.last_seq();
   seen.commit_before = seen.commit;
   seen.commit = serving.commit;
@@ -96,8 +98,9 @@ std::optional<std::string> check_commit_order(const chain_members& members) {
   for (std::size_t i = 0; i < members.size(); ++i) {
     if (members[i].commit < members[i].commit_before) return "the watermark fell" + at(i);
     if (members[i].commit > members[i].last) return "committed what it does not hold" + at(i);
-    if (i > 0 && members[i - 1].commit > members[i].commit) {
-      return "the watermark is ahead of the successor's" + at(i - 1);
+    if (members[i].commit > members.back().commit) return "I3: the watermark is ahead of the tail's" + at(i);
+    if (i > 1 && members[i - 1].commit > members[i].commit) {
+      return "I3: the watermark is ahead of the successor's" + at(i - 1);
     }
   }
   return std::nullopt;
@@ -146,7 +149,12 @@ std::optional<std::string> check_memory_bounds(const chain_members& members,
                                                const replication::replica_config& limits) {
   for (std::size_t i = 0; i < members.size(); ++i) {
     const chain_member& m = members[i];
-    if (m.log_weight > limits.window_bytes_max && m.log_size > 1) return "more than the window in the log" + at(i);
+    // What only the head has committed is in flight to this member's successor. The last record may cross that limit.
+    const chain_member& head = members.front();
+    const std::size_t weight_max = m.commit < head.commit
+                                       ? head.log_weight + limits.link_bytes_max + m.record_weight_max
+                                       : limits.window_bytes_max;
+    if (m.log_weight > weight_max && m.log_size > 1) return "more than the window in the log" + at(i);
     // A record has one effect at most.
     if (m.objects && m.objects->versions() > m.objects->size() + m.log_size) {
       return "old versions are kept" + at(i);

@@ -28,6 +28,7 @@ struct chain_member {
   // Numbers of things that take memory.
   std::size_t log_size = 0;
   std::size_t log_weight = 0;
+  std::size_t record_weight_max = 0;
   std::size_t sessions = 0;
   std::size_t results_max = 0;  ///< the most that any session keeps
   std::size_t waiting_reads = 0;
@@ -69,7 +70,7 @@ private:
 /// step, and `check_equal_prefixes` compares everything at the end.
 [[nodiscard]] std::optional<std::string> check_prefix_order(const chain_members& members);
 [[nodiscard]] std::optional<std::string> check_equal_prefixes(const chain_members& members);
-/// The watermark never decreases. It is never ahead of the successor's, since the successor learns it first.
+/// I3: a watermark never decreases, and is never ahead of the tail's. Only the head's may be ahead of the successor's.
 [[nodiscard]] std::optional<std::string> check_commit_order(const chain_members& members);
 /// I4: every member holds what is committed at any member.
 [[nodiscard]] std::optional<std::string> check_committed_held_by_all(const chain_members& members);
