@@ -23,6 +23,13 @@ replica_config with_allowed_silence(replica_config config) {
   return config;
 }
 
+/// Whether a frame belongs to a read or a write. Its handler must then report any need for upkeep itself.
+constexpr bool is_plain(frame_kind kind) noexcept {
+  using enum frame_kind;
+  return kind == write || kind == write_reply || kind == append || kind == durable || kind == committed ||
+         kind == ack || kind == read || kind == query || kind == watermark_query || kind == watermark_reply;
+}
+
 }  // namespace
 
 std::error_code core::check(const replica_config& config) {
@@ -43,6 +50,11 @@ core::core(const replica_config& config, detail::random random, storage where)
       reconfiguration_{config_} {}
 
 replica_step core::make_step(const step_context& given) noexcept {
+  upkeep_.note_change();
+  return make_plain_step(given);
+}
+
+replica_step core::make_plain_step(const step_context& given) noexcept {
   return {given, config_, place_, counters_, random_, scratch_, cluster_};
 }
 
@@ -57,19 +69,22 @@ write_step core::for_writes(const replica_step& step) noexcept {
 // --- frames ---
 
 void core::receive(const connection& from, const bytes& frame, const step_context& given) {
-  const replica_step step = make_step(given);
+  const replica_step step = make_plain_step(given);
   if (from.outgoing()) {
     outgoing_link* link = opened(from.number);
+    if (link == nullptr || !link->open()) upkeep_.note_change();
     if (link == nullptr) detector_.paths().receive(from.number, frame, step);
     if (link == nullptr) return calls_.receive(from, frame, step);  // or closed by this side, with frames in flight
     link->heard(step.now);
     if (!link->open()) return welcomed(*link, from.certified, frame, step);
   } else if (links_.heard(from.number, step.now) == nullptr) {
+    upkeep_.note_change();
     if (callers_.has(from.number)) return callers_.receive(from.number, frame, attached_.is_attached(), step);
     return greet(from, frame, step);
   }
   const auto header = decode_header(frame);
   if (!header) return malformed(from, step);
+  if (!is_plain(header->kind) && !mutant(mutation::upkeep_misses_frames)) upkeep_.note_change();
   dispatch_in_order(*header, from, frame, step);
 }
 
@@ -154,6 +169,7 @@ void core::store_ready(const step_context& given) {
 void core::store_damaged(const step_context& given) {
   if (ledger_.is_damaged()) return;
   ledger_.note_damage();
+  upkeep_.note_change();
   // On its next link, a learner asks for a checkpoint.
   if (place_.is_learner() && links_.to_tail().open()) drop_opened(links_.to_tail(), make_step(given));
 }
@@ -320,6 +336,7 @@ void core::handle_append(const connection& from, const frame_header& header, con
 void core::append(record&& next, detail::short_list<asker> waiting, const replica_step& step) {
   const std::uint64_t seq = next.seq;
   const bool commits = tail_.commits_on_arrival(place_);
+  upkeep_.note_usage();
   const bool passes = ledger_.apply(next, commits, step);
   authority_.note_record(step.now);
   if (persistence_.disk().on_disk()) persistence_.persist(next, ledger_.commit(), step);
@@ -339,6 +356,7 @@ void core::commit_to(std::uint64_t watermark, const replica_step& step) {
   if (watermark <= ledger_.commit()) return;
   ARTILLERY_INVARIANT(watermark <= log().last_seq());
   pipeline_.note_progress(step.now);
+  upkeep_.note_usage();
   std::uint64_t prefetched = ledger_.commit();
   while (ledger_.commit() < watermark) {
     if (ledger_.commit() == prefetched && step.direct != nullptr)
@@ -408,13 +426,14 @@ void core::handle_forwarded_reply(const connection& from, const bytes& frame, co
 void core::read(request_id request, const bytes& key, const consistency& level, const session_token& after,
                 std::optional<time_point> deadline, const step_context& given) {
   if (key.empty() || key.size() > key_size_max) return given.out.answer(request, errc::invalid_argument, {});
-  reads_.serve({.who = {0, request}, .key = key, .deadline = deadline}, level, after, for_reads(make_step(given)));
+  reads_.serve({.who = {0, request}, .key = key, .deadline = deadline}, level, after,
+               for_reads(make_plain_step(given)));
 }
 
 void core::query(request_id request, std::shared_ptr<const replication::query> asked, const consistency& level,
                  const session_token& after, std::optional<time_point> deadline, const step_context& given) {
   serve_query({.who = {0, request}, .key = {}, .deadline = deadline, .asked = std::move(asked)}, level, after,
-              for_reads(make_step(given)));
+              for_reads(make_plain_step(given)));
 }
 
 void core::cancel(own_requests which) {
@@ -493,14 +512,9 @@ std::size_t core::internal_objects() const noexcept {
 // --- batches and time ---
 
 void core::flush(const step_context& given, bool keeps_writes) {
-  const replica_step step = make_step(given);
+  const replica_step step = make_plain_step(given);
   const read_step reading = for_reads(step);
-  poll_size(step);
-  poll_space(step);
-  if (place_.is_managed()) {
-    poll_promotion(step);
-    poll_repair(step);
-  }
+  begin_upkeep(step);
   if (!poll_held_writes(step)) poll_expiry(step);
   if (reads_.has_held_back()) reads_.serve_held_back(reading);
   watches_.flush(branches(), reading);
@@ -518,6 +532,40 @@ void core::flush(const step_context& given, bool keeps_writes) {
   const bool are_answered = answers_.flush(!is_throttled && !write_path::lacks_copies(step), step);
   if (!place_.is_replica()) return;
 
+  if (upkeep_.is_due()) update_peers(step);
+  if (place_.has_successor()) {
+    if (awaits_commits() && pipeline_.demand().note_waiter(ledger_.commit(), step))
+      reads_.hurry_tail(links_.to_tail(), step);
+    if (!keeps_writes) pipeline_.send_records(ledger_, links_, step);
+    if (place_.waits_for_disks()) pipeline_.send_durable(persistence_.durable(ledger_, place_), links_, step);
+    reads_.query_tail(links_.to_tail(), step);
+  }
+  const auto round_at = detector_.probes().next_deadline();
+  detector_.probes().poll(reads_.waiting() != 0, {step, ledger_, persistence_, links_, feeds_, authority_});
+  if (detector_.probes().next_deadline() != round_at) upkeep_.note_change();
+  pipeline_.acknowledge(feeds_.throttled(ledger_.commit()), are_answered, links_, step);
+  pipeline_.report_progress(ledger_, links_, step);
+  end_upkeep(step);
+}
+
+void core::force_upkeep(const step_context& given) {
+  const replica_step step = make_step(given);
+  begin_upkeep(step);
+  update_peers(step);
+  end_upkeep(step);
+}
+
+void core::begin_upkeep(const replica_step& step) {
+  if (ledger_.has_uncommitted_size() || memory_.has_changed(config_)) upkeep_.note_change();
+  upkeep_.begin(step.now);
+  if (upkeep_.is_due()) poll_size(step);
+  if (upkeep_.take_usage()) poll_space(step);
+  if (!upkeep_.is_due() || !place_.is_managed()) return;
+  poll_promotion(step);
+  poll_repair(step);
+}
+
+void core::update_peers(const replica_step& step) {
   settings_.spread(links_, feeds_, step);
   for (learner_feed& feed : feeds_) {
     detector_.probes().describe(feed, step);
@@ -526,16 +574,14 @@ void core::flush(const step_context& given, bool keeps_writes) {
   }
   if (!feeds_.empty()) feeds_.send_refusals(step);
   if (!feeds_.empty()) feeds_.measure(ledger_, step);
-  if (place_.has_successor()) {
-    if (awaits_commits() && pipeline_.demand().note_waiter(ledger_.commit(), step))
-      reads_.hurry_tail(links_.to_tail(), step);
-    if (!keeps_writes) pipeline_.send_records(ledger_, links_, step);
-    if (place_.waits_for_disks()) pipeline_.send_durable(persistence_.durable(ledger_, place_), links_, step);
-    reads_.query_tail(links_.to_tail(), step);
-  }
-  detector_.probes().poll(reads_.waiting() != 0, {step, ledger_, persistence_, links_, feeds_, authority_});
-  pipeline_.acknowledge(feeds_.throttled(ledger_.commit()), are_answered, links_, step);
-  pipeline_.report_progress(ledger_, links_, step);
+}
+
+/// Upkeep continues with each flush while a record or the time alone may bring a part its next step.
+void core::end_upkeep(const replica_step& step) {
+  if (!upkeep_.may_settle() || !feeds_.empty() || persistence_.is_copying()) return;
+  const bool is_view_stable = place_.tail_opened() && !place_.is_new_chain() && !authority_.is_proposing() &&
+                              !opening().is_frozen() && detector_.is_calm(persistence_, links_, step);
+  if (is_view_stable || !place_.is_managed()) upkeep_.settle(upkeep_deadline());
 }
 
 bool core::awaits_commits() const noexcept {
@@ -583,7 +629,8 @@ void core::poll_space(const replica_step& step) {
     persistence_.manage_space(ledger_, step);
     space_.poll(persistence_, step);
   }
-  settings_.note_space(memory_.poll(space_policy::report(persistence_, place_), step));
+  const bool is_news = settings_.note_space(memory_.poll(space_policy::report(persistence_, place_), step));
+  if (is_news || persistence_.is_copying() || persistence_.space().next_deadline()) upkeep_.note_change();
 }
 
 void core::poll_view(const replica_step& step) {
@@ -614,20 +661,25 @@ std::optional<time_point> core::next_deadline() const {
   auto next =
       detail::earlier_of(reads_.next_deadline(place_, config_), watches_.next_deadline(), writes_at,
                          persistence_.next_deadline(ledger_.commit()), links_.next_deadline(place_, has_tail_link()),
-                         feeds_.next_deadline(), pipeline_.next_deadline(ledger_, links_, place_, config_));
+                         pipeline_.next_deadline(ledger_, links_, place_, config_), attached_.next_deadline(),
+                         upkeep_.is_due() ? upkeep_deadline() : upkeep_.deadline());
   if (!untaken_.frames.empty()) next = detail::earlier_of(next, untaken_.again_at);
-  next = detail::earlier_of(next, space_.next_deadline(), attached_.next_deadline(), calls_.next_deadline(),
-                            callers_.next_deadline(), memory_.next_deadline());
   if (!place_.is_managed()) return next;
-  next = detail::earlier_of(next, detector_.next_deadline());
   if (reads_.waiting() > 0 || !watches_.empty())
     next = detail::earlier_of(next, links_.cut_off_at(authority_.lease().until(), place_, config_));
-  return detail::earlier_of(next, authority_.next_deadline(place_, config_),
-                            tail_.next_deadline(persistence_.may_open(ledger_, place_), authority_, place_),
-                            reconfiguration_.next_deadline(place_),
-                            detector_.health().lapse_told_at(authority_.lease(), place_, config_),
-                            restart_.stands_alone_at(authority_, place_),
-                            restart_.restarts_at(reconfiguration_.restart_asked_at(), authority_, place_, config_));
+  return detail::earlier_of(next, authority_.next_deadline(place_, config_));
+}
+
+/// Returns the earliest of the deadlines that plain reads and writes do not move.
+std::optional<time_point> core::upkeep_deadline() const {
+  const auto next = detail::earlier_of(feeds_.next_deadline(), space_.next_deadline(), calls_.next_deadline(),
+                                       callers_.next_deadline(), memory_.next_deadline());
+  if (!place_.is_managed()) return next;
+  return detail::earlier_of(
+      next, detector_.next_deadline(), tail_.next_deadline(persistence_.may_open(ledger_, place_), authority_, place_),
+      reconfiguration_.next_deadline(place_), detector_.health().lapse_told_at(authority_.lease(), place_, config_),
+      restart_.stands_alone_at(authority_, place_),
+      restart_.restarts_at(reconfiguration_.restart_asked_at(), authority_, place_, config_));
 }
 
 // --- adopting a view (R2) ---
@@ -841,6 +893,7 @@ void core::poll_repair(const replica_step& step) {
   const bool is_asked = !joins_.candidates().empty() || detector_.health().has_suspects() ||
                         reconfiguration_.has_requests() || ends_first_epoch || is_outdated || place_.has_moved();
   if (!looks && !is_asked) return;
+  if (is_asked) upkeep_.note_change();  // the next step may depend on the time alone
   joins_.expire(step.now, config_);
   if (step.now < authority_.propose_at()) return;
   if (auto next = reconfiguration_.asked_step(joins_, place_)) return propose(std::move(*next), step);
@@ -1320,6 +1373,7 @@ void core::drop_opened(outgoing_link& link, const replica_step& step) {
 }
 
 void core::forget_opened(const outgoing_link& link, const replica_step& step) {
+  upkeep_.note_change();
   ++counters_.links_lost;
   replies_.forget(link.number());
   if (&link == &links_.successor()) writes_.forget(link.number(), ledger_, place_);
@@ -1329,6 +1383,7 @@ void core::forget_opened(const outgoing_link& link, const replica_step& step) {
 }
 
 void core::forget_accepted(std::uint64_t number, const replica_step& step) {
+  upkeep_.note_change();
   const bool was_predecessor = number == links_.predecessor();
   const auto ended = links_.remove(number, step.now);
   if (!ended) return callers_.forget(number);
@@ -1379,11 +1434,12 @@ void core::end_restore(const step_context& given) {
 }
 
 void core::synced(std::uint64_t items, const step_context& given) {
-  const replica_step step = make_step(given);
+  const replica_step step = make_plain_step(given);
   persistence_.synced(items);
   commit_durable(step);
   replies_.on_synced(persistence_.disk(), step);
   detector_.probes().on_synced(persistence_.disk(), step.now);
+  if (detector_.probes().straggler(persistence_.disk(), place_)) upkeep_.note_change();
 }
 
 std::optional<std::uint64_t> core::engine_may_have() const noexcept {

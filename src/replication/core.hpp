@@ -26,6 +26,7 @@
 #include "replication/chain/settings_exchange.hpp"
 #include "replication/chain/space_policy.hpp"
 #include "replication/chain/tail_answers.hpp"
+#include "replication/chain/upkeep_flags.hpp"
 #include "replication/chain/write_path.hpp"
 #include "replication/core_effects.hpp"
 #include "replication/reads/backup_stream.hpp"
@@ -83,12 +84,18 @@ public:
   /// The first `items` of the items passed to `core_effects::keep` are on disk.
   void synced(std::uint64_t items, const step_context& given);
   /// Takes a measurement of the disk. Call it after each `synced`, and after `core_effects::measure_disk`.
-  void measured(const disk_usage& usage) noexcept { persistence_.measured(usage); }
+  void measured(const disk_usage& usage) noexcept {
+    persistence_.measured(usage);
+    upkeep_.note_usage();
+  }
   [[nodiscard]] const disk_space& space() const noexcept { return persistence_.space(); }
   /// Whether the disk is full, or too small for this node to join.
   [[nodiscard]] bool lacks_space() const noexcept { return space_.lacks_space(persistence_, place_, config_); }
   /// The disk has finished nothing for long. Until it does, the neighbours are asked to continue without this replica.
-  void disk_hangs() noexcept { persistence_.begins_to_hang(); }
+  void disk_hangs() noexcept {
+    persistence_.begins_to_hang();
+    upkeep_.note_change();
+  }
   /// Begins a copy of everything on disk, so that the log before it can be deleted (`kept_copy`). Returns false if that
   /// is not possible now, or already under way.
   bool copy_to_disk(const step_context& given);
@@ -109,16 +116,28 @@ public:
   /// The store has reported `errc::damaged_data`. This replica leaves the chain if it can, and gets a new copy.
   void store_damaged(const step_context& given);
   /// Prevents this replica from joining again once it is dropped. It still confirms to the tail that it was dropped.
-  void retire() noexcept { place_.listen_at({}); }
+  void retire() noexcept {
+    place_.listen_at({});
+    upkeep_.note_change();
+  }
   /// Undoes `retire`. `listens_at`: as for `start`.
-  void stay(const endpoint& listens_at) noexcept { place_.listen_at(listens_at); }
+  void stay(const endpoint& listens_at) noexcept {
+    place_.listen_at(listens_at);
+    upkeep_.note_change();
+  }
   /// The others reach this node at another address from now on. If it is a replica, it proposes a view that says so.
-  void move(const endpoint& listens_at) noexcept { place_.move(listens_at); }
+  void move(const endpoint& listens_at) noexcept {
+    place_.move(listens_at);
+    upkeep_.note_change();
+  }
   /// Likewise, for a replica that is the whole chain and has no authority: it puts the next view in force itself.
   void move_alone(const endpoint& to, const step_context& given);
   /// The authority is a register that this process founds for this replica, and that no other process can reach. So
   /// the replica serves in its first view with the data that it has, and its lease needs no renewal.
-  void use_private_register() noexcept { place_.set_private(true); }
+  void use_private_register() noexcept {
+    place_.set_private(true);
+    upkeep_.note_change();
+  }
   /// Ends that. Call this before another process learns of the register.
   void share_register(const step_context& given);
   /// Gives a removed node a new name. Call this once the readers of its process know that it serves nothing. The node
@@ -162,11 +181,17 @@ public:
   void change(request_id request, const view_change& what, std::optional<time_point> deadline,
               const step_context& given);
   /// Cancels a change: no answer follows, but the change may still happen.
-  void forget_change(request_id request) { reconfiguration_.cancel(request); }
+  void forget_change(request_id request) {
+    reconfiguration_.cancel(request);
+    upkeep_.note_change();
+  }
 
   /// Reports whether this node runs a `replicated_log`, and its `log_core::facts`. A flush must follow.
   /// model/log_window.hpp has the log's write and query.
-  void set_log(bool is_attached, const machines::copy_facts& copy) noexcept { attached_.set(is_attached, copy); }
+  void set_log(bool is_attached, const machines::copy_facts& copy) noexcept {
+    attached_.set(is_attached, copy);
+    if (attached_.defect()) upkeep_.note_change();
+  }
   /// Reports whether a caller at this node waits for the commits of its log. If none does, they may arrive up to
   /// `ack_delay_max` late. The next flush ends such a delay.
   void set_log_awaited(bool is_awaited) noexcept { attached_.set_awaited(is_awaited); }
@@ -188,7 +213,10 @@ public:
   void hint(const node_id& about, peer_hint what, const step_context& given);
   void set_tags(std::map<std::string, std::string> tags, const step_context& given);
   /// See `replica::set_replicas_wanted`. A flush must follow.
-  void set_replicas_wanted(std::size_t count) noexcept { settings_.set_replicas_wanted(count); }
+  void set_replicas_wanted(std::size_t count) noexcept {
+    settings_.set_replicas_wanted(count);
+    upkeep_.note_change();
+  }
   [[nodiscard]] std::size_t replicas_wanted() const noexcept { return config_.replicas_wanted; }
 
   /// The state for readers on other threads. Publish it after every flush.
@@ -217,6 +245,9 @@ public:
   [[nodiscard]] std::size_t unwritten() const noexcept { return persistence_.disk().unwritten(); }
   [[nodiscard]] std::size_t waiting_reads() const noexcept { return reads_.waiting(); }
   [[nodiscard]] bool delays_ack() const noexcept { return pipeline_.delays_ack(); }
+  /// Whether the next flush would skip its upkeep. If so, `force_upkeep` must have no effect.
+  [[nodiscard]] bool skips_upkeep() const noexcept { return upkeep_.are_clear() && !ledger_.has_uncommitted_size(); }
+  void force_upkeep(const step_context& given);
   [[nodiscard]] std::size_t client_links() const noexcept { return links_.clients(); }
   [[nodiscard]] std::size_t member_links() const noexcept { return links_.accepted().size() - links_.clients(); }
   /// Newest committed record. None while a checkpoint is incomplete.
@@ -230,6 +261,8 @@ public:
 
 private:
   [[nodiscard]] replica_step make_step(const step_context& given) noexcept;
+  /// For an input that needs no upkeep, unless its handler notes that in `upkeep_`.
+  [[nodiscard]] replica_step make_plain_step(const step_context& given) noexcept;
   [[nodiscard]] read_step for_reads(const replica_step& step) noexcept;
   [[nodiscard]] write_step for_writes(const replica_step& step) noexcept;
 
@@ -273,6 +306,10 @@ private:
 
   // batches and time
   [[nodiscard]] bool awaits_commits() const noexcept;
+  void begin_upkeep(const replica_step& step);
+  void update_peers(const replica_step& step);
+  void end_upkeep(const replica_step& step);
+  [[nodiscard]] std::optional<time_point> upkeep_deadline() const;
   void poll_view(const replica_step& step);
   void poll_lease_wait(const replica_step& step);
 
@@ -352,6 +389,7 @@ private:
   log_attachment attached_;
   outgoing_calls calls_;
   incoming_calls callers_;
+  upkeep_flags upkeep_;
 
   // reads/
   read_path reads_;

@@ -1,4 +1,6 @@
 // The tail answers single writes, and then delays its acknowledgements.
+#include <functional>
+#include <memory>
 #include <string>
 
 #include "catch.hpp"
@@ -116,25 +118,39 @@ TEST_CASE("writers that the tail does not answer do not wait for its acknowledge
   CHECK(chain.delays_ack());
 }
 
-TEST_CASE("no acknowledgement is delayed while a replica reads or watches", "[replication][tail]") {
+TEST_CASE("no commit is delayed for a replica that reads or watches", "[replication][tail]") {
   busy_chain chain{20ms};
   chain.write_in_a_row(20);
   REQUIRE(chain.delays_ack());
   const std::size_t place = GENERATE(0U, 1U);
+  const auto pass = [&](const std::function<void(core&, const step_context&)>& input) {
+    chain.world.call(chain.host(place), [input](sim::program& p, time_point now, network_effects& out) {
+      static_cast<sim::replica_program&>(p).run(input, now, out);
+    });
+  };
   SECTION("a read of a dirty object") {
-    CHECK(chain.read("k", strong, place).value() == "20");
+    chain.begin_read("k", strong, place);
+  }
+  SECTION("a read after a session token") {
+    session_token token;
+    token.include(chain.put("k", "seen").result);
+    chain.begin_read("other", strong, place, {}, token);
   }
   SECTION("a watch") {
     const query changes{.what = query::kind::changes, .range = key_range::only("other"), .after = {1, 2}};
-    chain.world.call(chain.host(place), [&](sim::program& p, time_point now, network_effects& out) {
-      static_cast<sim::replica_program&>(p).query(1, changes, std::nullopt, now, out);
-    });
-    chain.write_in_a_row(1);
-    REQUIRE(chain.replica(place).core().status().watches == 1);
+    pass([=](core& c, const step_context& at) { c.query(1, std::make_shared<query>(changes), strong, {}, {}, at); });
   }
-  const std::uint64_t before = chain.replica(2).core().counters().acks;
-  chain.write_in_a_row(20);
-  CHECK(chain.replica(2).core().counters().acks == before + 20);
+  SECTION("a log with a caller") {
+    pass([](core& c, const step_context&) {
+      c.set_log(true, {});
+      c.set_log_awaited(true);
+    });
+  }
+  for (int i = 0; i < 20; ++i) {
+    chain.run(100us);
+    REQUIRE(chain.replica(place).core().log().empty());
+    chain.write_in_a_row(1);
+  }
 }
 
 TEST_CASE("the delay of acknowledgements has limits", "[replication][tail]") {

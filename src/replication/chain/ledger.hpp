@@ -39,6 +39,7 @@ public:
     if (sizes_.has_uncommitted()) sizes_.commit_to(known_committed().seq);
     return sizes_.committed();
   }
+  [[nodiscard]] bool has_uncommitted_size() const noexcept { return sizes_.has_uncommitted(); }
   [[nodiscard]] append_buffers& appends() noexcept { return appends_; }
   [[nodiscard]] store_trouble& trouble() noexcept { return trouble_; }
   [[nodiscard]] const store_trouble& trouble() const noexcept { return trouble_; }

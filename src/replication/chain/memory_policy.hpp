@@ -13,6 +13,10 @@ class memory_policy {
 public:
   /// Returns the report with the state of this replica's budget.
   [[nodiscard]] space_report poll(space_report of_disk, const replica_step& step) noexcept;
+  /// Whether the budget has become full, or has room again, since the last `poll`.
+  [[nodiscard]] bool has_changed(const replica_config& config) const noexcept {
+    return config.memory != nullptr && config.memory->is_full() != polls_at_.has_value();
+  }
   /// Whether the record adds more bytes to the store than it frees. Throws `store_failure`.
   [[nodiscard]] static bool grows(const record& next, const store& objects);
 

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "replication/chain/known_disks.hpp"
@@ -23,7 +24,8 @@ public:
   settings_exchange(const replica_config& config, storage where);
 
   void begin_epoch() noexcept;
-  void note_space(const space_report& own) noexcept { own_space_ = own; }
+  /// Returns whether the report has changed.
+  bool note_space(const space_report& own) noexcept { return std::exchange(own_space_, own) != own; }
   /// `own`: the marks of this replica, as bit 0.
   void note_marks(const defect_marks& own) noexcept { update_marks(own_marks_, own); }
   /// The marks of all replicas. They pass along the chain in both directions, but not through an older release.

@@ -100,6 +100,13 @@ std::optional<suspect> failure_detector::next_eviction(const detector_step& step
   return std::nullopt;
 }
 
+bool failure_detector::is_calm(const persistence& durable, const link_table& links, const replica_step& step) const {
+  // No input reports a change in the backlog of an engine.
+  if (durable.disk().has_engine() || defective_since_ || replaced_until_ || full_since_) return false;
+  return !health_.has_missed() && !health_.has_suspects() && !links.down_since(step.place) && !paths_.result() &&
+         !probes_.straggler(durable.disk(), step.place);
+}
+
 std::optional<suspect> failure_detector::unresponsive_peer(const detector_step& step) const {
   const auto lost = breaks_.lost_neighbour(health_, step.links, step);
   const auto failed = lost ? lost : probes_.straggler(step.durable.disk(), step.place);

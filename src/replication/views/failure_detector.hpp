@@ -39,6 +39,8 @@ public:
   [[nodiscard]] defect_marks examine_self(const detector_step& step);
   /// Returns a suspect that the chain can spare.
   [[nodiscard]] std::optional<suspect> next_eviction(const detector_step& step);
+  /// Whether there is no evidence that could lead to an eviction as time passes.
+  [[nodiscard]] bool is_calm(const persistence& durable, const link_table& links, const replica_step& step) const;
   /// Reports why a suspect is evicted, unless the suspect reports that itself.
   void report(const suspect& found, const replica_step& step);
   /// Whether the tail should admit one node more than `replicas_wanted`, so that an unfit replica can leave.

@@ -32,6 +32,7 @@ public:
 
   // --- conclusions ---
 
+  [[nodiscard]] bool has_missed() const noexcept { return !evidence_.missed.empty(); }
   [[nodiscard]] bool has_suspects() const noexcept {
     return !evidence_.reported_failed.empty() || evidence_.suspects_since;
   }

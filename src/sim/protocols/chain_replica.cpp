@@ -5,6 +5,7 @@
 
 #include "sim/deadline_check.hpp"
 #include "sim/protocols/older_release.hpp"
+#include "sim/protocols/upkeep_check.hpp"
 
 namespace artillery::sim {
 
@@ -339,6 +340,7 @@ void replica_program::settle_store(time_point now, network_effects& out) {
 
 void replica_program::keep(const kept_item& what, time_point now) {
   kept_at_ = now;
+  has_kept_ = true;
   if (engine_) return engine_->queue().keep(what);
   callers_.disk->write(what, now);
 }
@@ -422,7 +424,12 @@ void replica_program::flush(time_point now, network_effects& out) {
   has_gathered_ = gathers;
   if (gathers && !flush_at_) flush_at_ = now + duration{static_cast<duration::rep>(copying_.below(1'000'000))};
   const bool delayed_ack = core_.delays_ack();
-  step(now, out, [&](const step_context& at) { core_.flush(at, gathers); });
+  step(now, out, [&](const step_context& at) {
+    core_.flush(at, gathers);
+    // Missed upkeep stays due, so a sample finds it.
+    if (++flushes_ % 4 == 0) upkeep_check::run(core_, at);
+  });
+  if (!gathers && std::exchange(has_kept_, false)) ++syncs_;
   if (core_.delays_ack() && !delayed_ack) {
     ++delayed_acks_;
     const bool is_tail = core_.in_force().replicas.back().id == core_.self();

@@ -143,8 +143,10 @@ public:
   [[nodiscard]] std::uint64_t answers_without_lease() const noexcept { return answers_without_lease_; }
   /// How often the replica erased its objects before a tail sent it another copy.
   [[nodiscard]] std::uint64_t copies_erased() const noexcept { return copies_erased_; }
-  /// Number of keys that `try_read` answered.
   [[nodiscard]] std::uint64_t delayed_acks() const noexcept { return delayed_acks_; }
+  /// Number of flushes with items for the disk. A real driver syncs at most once for each.
+  [[nodiscard]] std::uint64_t syncs() const noexcept { return syncs_; }
+  /// Number of keys that `try_read` answered.
   [[nodiscard]] std::uint64_t tried() const noexcept { return tried_; }
   /// Number of strong reads that arrived after the lease had ended.
   [[nodiscard]] std::uint64_t reads_after_lease() const noexcept { return reads_after_lease_; }
@@ -206,6 +208,7 @@ private:
   std::optional<time_point> flush_at_;
   bool is_direct_ = false;     // the core uses `objects_` as a direct store
   bool has_gathered_ = false;  // at the last flush
+  bool has_kept_ = false;      // since the last sync
   time_point lease_end_ = time_point::min();
   std::uint64_t lease_epoch_ = 0;  // epoch of `lease_end_`, if views change
   struct asked_renewal {
@@ -220,6 +223,8 @@ private:
   std::uint64_t answers_without_lease_ = 0;
   std::uint64_t copies_erased_ = 0;
   std::uint64_t delayed_acks_ = 0;
+  std::uint64_t flushes_ = 0;
+  std::uint64_t syncs_ = 0;
   std::uint64_t tried_ = 0;
   std::uint64_t reads_after_lease_ = 0;
 };
