@@ -5,7 +5,8 @@
 //
 // `targets` is the table of targets. Its rows: writes1, writes16, writes64, deep-writes, reads1, reads16, reads64,
 // deep-reads, memory, one-key, durable, restart, checkpoint, large.
-// Further groups: spread, polling, etcd, threads, capacity, contention, mixes, transactions, scans, watches, expiry.
+// Further groups: spread, polling, etcd, threads, capacity, routing, contention, mixes, transactions, scans, watches,
+// expiry.
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -135,14 +136,14 @@ int main(int count, char** words) {
       ->check(CLI::Range(10'000, 1'000'000))
       ->capture_default_str();
   app.add_option("--share", wanted.measured.share,
-                 "Percent of a processor for each agent in `capacity` and `contention`")
+                 "Percent of a processor for each agent in `capacity`, `routing` and `contention`")
       ->check(CLI::Range(5, 100))
       ->capture_default_str();
   app.add_option("--busy", wanted.busy, "How many threads compete for the processors")
       ->check(CLI::Range(0, 1000))
       ->capture_default_str();
   app.add_option("--artillery", wanted.ours, "The artillery command to measure")->check(CLI::ExistingFile);
-  app.add_option("--other", wanted.other, "Another artillery command, to compare with in the table of targets")
+  app.add_option("--other", wanted.other, "Another artillery command, to compare with in `targets` and `capacity`")
       ->check(CLI::ExistingFile);
   app.add_option("--columns", wanted.columns, "Also the figures, to this file, for bench/peers/replication/plot.gp");
   app.add_option("-o,--format", wanted.format, "How to print")

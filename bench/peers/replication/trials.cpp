@@ -6,6 +6,7 @@
 #include <numeric>
 #include <utility>
 
+#include "artillery_clients.hpp"
 #include "cpu_quota.hpp"
 #include "load.hpp"
 #include "model_clients.hpp"
@@ -40,8 +41,8 @@ trials::trials(settings wanted, const storage::place& at)
 }
 
 std::vector<std::string> trials::groups() {
-  return {"spread", "polling",      "etcd",  "threads", "capacity", "contention",
-          "mixes",  "transactions", "scans", "watches", "expiry"};
+  return {"spread",     "polling", "etcd",         "threads", "capacity", "routing",
+          "contention", "mixes",   "transactions", "scans",   "watches",  "expiry"};
 }
 
 void trials::run(const std::string& group) {
@@ -50,6 +51,7 @@ void trials::run(const std::string& group) {
   if (group == "etcd") beside_etcd();
   if (group == "threads") threads();
   if (group == "capacity") read_capacity();
+  if (group == "routing") read_routing();
   if (group == "contention") reads_beside_writes();
   if (group == "mixes") mixes();
   if (group == "transactions") transactions();
@@ -312,6 +314,11 @@ void trials::read_capacity() {
     contenders.push_back({name, by_saturation(chain, chain.all(), 0)});
     contenders.push_back({name + ", tail only", by_saturation(chain, chain.all().tail(), 0)});
   }
+  if (at_.builds.size() > 1) {
+    chain_servers& other = chains.emplace_back(at_, at_.builds.back(), replicas);
+    fill_and_limit(other, at_.interrupt, wanted_.share);
+    contenders.push_back({"other, chain of " + std::to_string(replicas), by_saturation(other, other.all(), 0)});
+  }
   const storage::trial found =
       interleave("read capacity, " + std::to_string(wanted_.share) + " % of a processor for each agent", contenders);
   const auto rates = [&found](std::size_t of) { return found.sides[of].samples(&measurement::per_second); };
@@ -319,10 +326,28 @@ void trials::read_capacity() {
     points_.push_back({"capacity", std::to_string(lengths[i]), found.sides[2 * i], found.sides[2 * i + 1]});
     if (i == 0) continue;
     const auto name = [&found](std::size_t of) { return "read capacity, " + found.sides[of].name; };
-    results_.push_back(
-        {name(2 * i), "/s", rates(2 * i), "linear", multiplied(rates(0), lengths[i]), {.least = 0.85}, found});
+    add_row(results_,
+            {name(2 * i), "/s", rates(2 * i), "linear", multiplied(rates(0), lengths[i]), {.least = 0.85}, found},
+            found.samples("other, " + found.sides[2 * i].name));
     results_.push_back(
         {name(2 * i + 1), "/s", rates(2 * i + 1), "chain of 1", rates(1), {.least = 0.85, .most = 1.15}, found});
+  }
+}
+
+/// The library's client chooses the replicas here. Its reads scale only if it uses all of them under load.
+void trials::read_routing() {
+  if (!can_limit("routing")) return;
+  chain_servers one{at_, named("routing1"), 1};
+  chain_servers three{at_, named("routing3"), replicas};
+  fill_and_limit(one, at_.interrupt, wanted_.share);
+  fill_and_limit(three, at_.interrupt, wanted_.share);
+  for (const storage::load& clients : {storage::load{1, 8 * batch}, storage::load{batch, 1}}) {
+    const auto at = [&](const chain_servers& of) {
+      return by_own_clients(artillery_readers(of.cluster(), of.replicas(), storage::client_use::separate, hot_objects),
+                            clients, of.all().processes);
+    };
+    compare_rates(interleave("routed reads, " + clients.text(), {{"chain of 3", at(three)}, {"chain of 1", at(one)}}),
+                  {});
   }
 }
 

@@ -71,6 +71,7 @@ private:
   // beside other set-ups of artillery
   void threads();
   void read_capacity();
+  void read_routing();
   void reads_beside_writes();
   void mixes();
   /// Keeps the agents at these ports saturated with reads, while writers send this many writes a second to the head.
