@@ -12,10 +12,11 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from clusters.chain import ARTILLERY, Chain
+from clusters.chain import ARTILLERY, Chain, agent_builds
 from clusters.etcd import ETCD, Etcd
 from clusters.failover_report import SHARES_OF_LEADER, STATES, columns_of, print_table, rows_of
 from clusters.failover_trial import FAULTS, Figures, Trial, run_trial
+from clusters.machines import OURS
 from clusters.site import executable, positive, run_facts, run_program, some_of
 
 
@@ -31,6 +32,7 @@ def arguments() -> argparse.Namespace:
     add("--warm-up", type=float, default=2.2, metavar="SECONDS", help="least time of writes before a fault")
     add("--large-mib", type=positive, default=256, help="size of a large chain")
     add("--artillery", type=executable, default=ARTILLERY, help="path of the agent")
+    add("--baseline", type=executable, help="path of another build of the agent, to compare with")
     add("--etcd", default=ETCD, help="path of etcd")
     add("--keep", type=Path, metavar="DIR", help="keep the logs of slow and failed trials there")
     add("--keep-above", type=float, default=500, metavar="MS", help="a trial with a longer pause is slow")
@@ -53,7 +55,9 @@ def trials_of(given: argparse.Namespace) -> list[Trial]:
             peers = Etcd.POSITIONS if given.peers and state == "busy" and fault != "leave" else []
             if number >= given.times / 4:  # only the cases that are the base of a target need all trials
                 peers = peers[:1] if fault in SHARES_OF_LEADER else []
-            trials += [Trial(state, fault, position, number) for position in given.positions + peers]
+            trials += [Trial(state, fault, position, number, build)
+                       for position in given.positions for build in agent_builds(given)]
+            trials += [Trial(state, fault, position, number, "etcd") for position in peers]
     return trials
 
 
@@ -95,7 +99,7 @@ def main() -> bool:
         print(f"clusters side by side: {given.jobs}, data in {given.dir}")
         print_table(rows)
     failed = sum(not figures for figures in results.values())
-    writes = sum(one.get("failed_writes", 0) for trial, one in results.items() if trial.position in Chain.POSITIONS)
+    writes = sum(one.get("failed_writes", 0) for trial, one in results.items() if trial.build == OURS)
     missed = sum(not row["met"] for row in rows)
     sys.stdout.flush()
     print(f"\nmissed targets: {missed}, failed trials: {failed}, failed writes of ours: {writes}", file=sys.stderr)

@@ -2,7 +2,6 @@
 """Measures how many chains scale with the nodes, and how long they pause. bench/scale/README.md has the method."""
 import argparse
 import functools
-import json
 import shutil
 import signal
 import sys
@@ -11,13 +10,13 @@ from pathlib import Path
 from clusters import shares
 from clusters.chain import ARTILLERY
 from clusters.etcd import ETCD
-from clusters.machine_report import print_table
+from clusters.machine_report import report
 from clusters.redis_cluster import REDIS
 from clusters.scale_lone import lone_rows
 from clusters.scale_pauses import crash_rows, idle_rows, move_rows
 from clusters.scale_resize import resize_rows
 from clusters.scale_speed import speed_rows
-from clusters.site import executable, positive, run_facts, run_program, some_of
+from clusters.site import executable, positive, run_program, some_of
 
 GROUPS = {"speed": speed_rows, "crash": crash_rows, "move": move_rows, "idle": idle_rows, "resize": resize_rows,
           "lone": lone_rows}
@@ -39,10 +38,11 @@ def arguments() -> argparse.Namespace:
     add("--nodes", type=sizes, default="3,6,12", help="sizes of the clusters whose speed is measured")
     add("--share", type=positive, default=10, metavar="PERCENT", help="of a processor, for each node")
     add("--seconds", type=positive, default=5, help="of one measurement")
+    add("--rounds", type=positive, default=3, help="measurements of each speed")
     add("--times", type=positive, default=3, help="trials of each kind of crash")
     add("--dir", default="/dev/shm", help="where the nodes keep their data")
     add("--artillery", type=executable, default=ARTILLERY, help="path of the agent")
-    add("--baseline", type=executable, help="path of another build of the agent, to compare a lone node with")
+    add("--baseline", type=executable, help="path of another build of the agent, to compare with; not in resize")
     add("--redis", default=REDIS, help="path of redis-server")
     add("--etcd", default=ETCD, help="path of etcd")
     add("--keep", type=Path, metavar="DIR", help="keep the logs of crashes and moves there")
@@ -62,15 +62,8 @@ def main() -> bool:
     if "speed" in given.only:
         shares.parent_group()
     rows = [row for name in given.only for row in GROUPS[name](given)]
-    if given.format == "json":
-        print(json.dumps([row | run_facts() | {"dir": given.dir, "share": given.share} for row in rows], indent=2))
-    else:
-        print(f"synced data in {given.dir}; for speeds, each node has {given.share} % of a processor")
-        print_table(rows)
-    missed = sum(not row["met"] for row in rows)
-    sys.stdout.flush()
-    print(f"\nmissed targets: {missed}", file=sys.stderr)
-    return missed == 0
+    heading = f"synced data in {given.dir}; for speeds, each node has {given.share} % of a processor"
+    return report(rows, heading, given, share=given.share)
 
 
 if __name__ == "__main__":

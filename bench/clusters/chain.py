@@ -1,16 +1,23 @@
 """Three durable agents with the default settings for a LAN."""
+import argparse
 import socket
 from pathlib import Path
 from typing import Any
 
 from harness import Agent, wait_until
 
+from .machines import BASELINE, OURS
 from .pulse import Pulse
 from .site import ADDRESSES, Site, entering
 
 BUILD = Path(__file__).resolve().parents[2] / "build"
 ARTILLERY = str(BUILD / "release/tools/artillery/artillery")
 REDIS_PORT = 6379
+
+
+def agent_builds(given: argparse.Namespace) -> dict[str, str]:
+    """Returns the agent's program for each build."""
+    return {OURS: given.artillery} | ({BASELINE: given.baseline} if given.baseline else {})
 
 
 def command(*words: bytes) -> bytes:

@@ -7,6 +7,7 @@ from typing import Any
 from .chain import Chain
 from .etcd import Etcd
 from .failover_trial import FAULTS, SLOW_SECONDS, Figures, Trial
+from .machines import BASELINE, OURS
 
 STATES = ["busy", "idle", "large"]
 MEASURES = {
@@ -37,18 +38,21 @@ def target_of(measure: str, fault: str, leader: Figures) -> Figures:
 
 def rows_of(results: dict[Trial, Figures]) -> Iterator[Row]:
     for measure, state, fault in itertools.product(MEASURES, STATES, FAULTS):
-        at = {position: spread([figures[measure] for trial, figures in results.items()
-                                if trial[:3] == (state, fault, position) and measure in figures])
-              for position in Chain.POSITIONS + Etcd.POSITIONS}
+        at, baseline = ({position: spread([figures[measure] for trial, figures in results.items()
+                                           if trial[:3] == (state, fault, position) and trial.build in (build, "etcd")
+                                           and measure in figures])
+                         for position in Chain.POSITIONS + Etcd.POSITIONS} for build in (OURS, BASELINE))
         target = target_of(measure, fault, at["leader"]) if state == "busy" else {}
         for position in filter(at.get, Chain.POSITIONS):
             yield {"measure": MEASURES[measure], "case": f"{state}: {fault} {position}", "unit": "ms",
-                   "ours": at[position], "etcd follower": at["follower"], "etcd leader": at["leader"], "target": target,
+                   OURS: at[position], BASELINE: baseline[position],
+                   "etcd follower": at["follower"], "etcd leader": at["leader"], "target": target,
                    "met": all(at[position][which] <= limit for which, limit in target.items())}
 
 
 def print_table(rows: list[Row]) -> None:
-    columns = ["ours", "etcd follower", "etcd leader", "target"]
+    columns = [OURS, *([BASELINE] if any(row[BASELINE] for row in rows) else []),
+               "etcd follower", "etcd leader", "target"]
     for measure, group in itertools.groupby(rows, lambda row: str(row["measure"])):
         print(f"\n{measure}\n{'ms, median / worst':20}trials" + "".join(f"{name:>16}" for name in columns))
         for row in group:
@@ -59,7 +63,9 @@ def print_table(rows: list[Row]) -> None:
 
 
 def columns_of(results: dict[Trial, Figures]) -> str:
-    lines = [["#", *Trial._fields, *MEASURES]]
+    lines = [["#", *Trial._fields[:-1], *MEASURES]]
     for trial, figures in sorted(results.items()):
-        lines.append([*map(str, trial), *(f"{figures[name]:.1f}" if name in figures else "-" for name in MEASURES)])
+        if trial.build != BASELINE:
+            lines.append([*map(str, trial[:-1]),
+                          *(f"{figures[name]:.1f}" if name in figures else "-" for name in MEASURES)])
     return "".join(" ".join(line) + "\n" for line in lines)

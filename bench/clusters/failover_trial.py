@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from harness import wait_until
 
-from .chain import Chain
+from .chain import Chain, agent_builds
 from .etcd import Etcd
 from .pulse import Pulse
 from .site import Site, new_site
@@ -27,6 +27,7 @@ class Trial(NamedTuple):
     fault: str
     position: str
     number: int
+    build: str  # or "etcd"
 
 
 def note(site: Site, text: str) -> None:
@@ -70,7 +71,8 @@ def bring_back(site: Site, chain: Chain, victim: str, writes: Pulse) -> Figures:
 
 
 def measure(site: Site, trial: Trial, given: argparse.Namespace) -> Figures:
-    chain = Chain(site, given.artillery, given.log_level) if trial.position in Chain.POSITIONS else None
+    program = agent_builds(given).get(trial.build)
+    chain = Chain(site, program, given.log_level) if program else None
     cluster = chain or Etcd(site, given.etcd)
     if chain and trial.state == "large":
         chain.fill(given.large_mib)

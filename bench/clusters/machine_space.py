@@ -11,7 +11,7 @@ from harness import wait_until
 
 from .chain import Chain
 from .machine_report import Row, row_of
-from .machines import OURS, Load, new_machines, rate
+from .machines import OURS, Load, Member, new_machines, rate
 from .site import Site
 
 ADDED_MIB_MAX = 100
@@ -40,7 +40,7 @@ def disk_mib(site: Site, name: str) -> float:
 
 
 def snapshot_rows(given: argparse.Namespace) -> Iterator[Row]:
-    with new_machines(OURS, given, given.snapshot_mib) as machines:
+    with new_machines(OURS, Member(given.programs, variant=f"log={given.snapshot_mib}"), given) as machines:
         head, middle, tail = machines.settle()
         machines.set_loads({head: Load(given.writers)})
         began = machines.state(head)
@@ -80,7 +80,7 @@ def snapshot_rows(given: argparse.Namespace) -> Iterator[Row]:
 def growth_rows(given: argparse.Namespace) -> Iterator[Row]:
     gauges = {"memory": take_peak_mib, "disk": disk_mib}
     peaks: dict[tuple[str, str], list[float]] = defaultdict(lambda: [0.0] * 3)
-    with new_machines(OURS, given) as machines:
+    with new_machines(OURS, Member(given.programs), given) as machines:
         members = machines.settle()
         machines.set_loads({members[0]: Load(given.writers)})
         seen = [machines.state(members[0])]

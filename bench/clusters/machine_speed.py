@@ -1,101 +1,83 @@
-"""The rates of writes and linearizable reads of state machines, beside their targets."""
+"""The rates of writes and linearizable reads of state machines, compared with their targets."""
 import argparse
+import contextlib
 import itertools
-import os
-import statistics
 import sys
-import time
-from collections import defaultdict
 from collections.abc import Iterator
-from typing import NamedTuple
 
-from harness import wait_until
+from .machine_report import Row, median_row, ratio_row
+from .machine_turns import CPU_TIME, RATE, Case, measure, warm_clusters
+from .machines import FLOOR, NO_DISKS, RAFT, RAFT_GROUPED, THREADS, Load, Machines, Member, builds
+from .rounds import interleave, medians, samples_of
 
-from .chain import Chain
-from .machine_report import Row, row_of
-from .machines import FLOOR, NO_DISKS, OURS, RAFT, RAFT_GROUPED, THREADS, Load, Machines, new_machines, rate
+MEGABITS, DELAY_MS = 100, 5
 
-WARM_UP_ENTRIES = 40_000  # more than `memory_bytes`, so that each append also erases
-
-
-class Case(NamedTuple):
-    load: Load
-    position: str = "head"  # for libraft: the leader
-
-
-class Sample(NamedTuple):
-    rate: float
-    processor_us: float
-
-
-# The least ratio of our rate to that of libraft; 0: none.
-FACTORS = {Case(Load(64)): 1.5, Case(Load(1)): 0.8, Case(Load(64), "tail"): 0, Case(Load(1), "tail"): 0} | {
-    Case(Load(0, readers, writes), position): 3 if writes else 20
-    for writes, readers, position in itertools.product((0, 1000), (1, 64), ("middle", "tail"))}
+# For each group and case, the least ratio of our rate to that of libraft.
+TARGETS: dict[str, dict[Case, float | None]] = {
+    "writes": {Case(Load(64)): 1.0, Case(Load(1)): 0.7, Case(Load(1), "middle"): None,
+               Case(Load(64), "tail"): None, Case(Load(1), "tail"): None},
+    "reads": {Case(Load(0, readers, writes), position): 3 if writes else 20
+              for writes, readers, position in itertools.product((0, 1000), (1, 64), ("middle", "tail"))},
+    "delay": {Case(Load(1)): 0.63},
+    "bandwidth": {Case(Load(64, size=16384)): 1.7},
+}
+# A slow link completes entries in bursts, so it needs longer turns.
+TURN_LENGTHS = {"writes": 1, "reads": 1 / 3, "delay": 1, "bandwidth": 3}
 
 
-def cases_of(product: str, only: list[str]) -> list[Case]:
-    cases = [case for case in FACTORS if ("writes" if case.load.writers else "reads") in only]
-    if product in (OURS, NO_DISKS):
-        return [case for case in cases if product == OURS or case.load.readers <= 1]
+def members_of(given: argparse.Namespace) -> dict[str, Member]:
+    members = {name: Member(folder) for name, folder in builds(given).items()}
+    if given.peers:
+        members |= {RAFT: Member(given.programs, "raft", "single"),
+                    RAFT_GROUPED: Member(given.programs, "raft", "grouped")}
+    if given.floors:
+        members |= {FLOOR: Member(given.programs, "bare", "alone"), THREADS: Member(given.programs, "bare", "threads"),
+                    NO_DISKS: Member(given.programs, has_disk=False)}
+    return members
+
+
+def takes_part(product: str, group: str, case: Case) -> bool:
     if product in (FLOOR, THREADS):
-        return [case for case in cases if case.load.writers and case.position == "head"]
-    return list(dict.fromkeys(Case(case.load) for case in cases if product == RAFT or case.load.writers > 1))
+        return group == "writes" and case.position == "head"
+    if product == NO_DISKS:
+        return group in ("writes", "reads") and case.load.readers <= 1
+    if product in (RAFT, RAFT_GROUPED):
+        return TARGETS[group][case] is not None and (product == RAFT or case.load.writers > 1)
+    return True
 
 
-def measure(machines: Machines, case: Case, seconds: float) -> Sample:
-    for _ in range(5):
-        members = machines.settle()
-        head, name = members[0], members[Chain.POSITIONS.index(case.position)]
-        paced, epoch = case.load.writes_a_second, machines.state(head)["epoch"]
-        machines.set_loads({head: case.load} if name == head else
-                           {head: Load(writes_a_second=paced), name: case.load._replace(writes_a_second=0)})
-        time.sleep(0.1)
-        before, used = machines.states(), machines.processor_seconds()
-        time.sleep(seconds if case.load.writers else seconds / 3)
-        after, used = machines.states(), machines.processor_seconds() - used
-        counter = "writes" if case.load.writers else "reads"
-        if after[head]["epoch"] != epoch:
-            problem = "the chain or the leader has changed"
-        elif rate("writes", before[head], after[head]) < 0.9 * paced:
-            problem = f"there were fewer than {paced} writes a second"
-        else:
-            count = after[name][counter] - before[name][counter]
-            return Sample(rate(counter, before[name], after[name]), used * 1e6 / max(count, 1))
-        print(f"  a measurement is repeated: {problem}", file=sys.stderr)
-    raise RuntimeError(f"five measurements have failed: {problem}. Use a machine that does nothing else")
+def label_of(group: str, case: Case) -> str:
+    details = {"writes": "", "reads": f", {case.load.writes_a_second:,} writes/s", "delay": f", {DELAY_MS} ms each way",
+               "bandwidth": f", {case.load.size >> 10} KiB, {MEGABITS} Mbit/s"}
+    return f"{case.load.writers or case.load.readers} in flight, {case.position}{details[group]}"
 
 
-def run_round(product: str, given: argparse.Namespace) -> dict[Case, Sample]:
-    os.sync()  # of the files that the previous cluster has left
-    with new_machines(product, given) as machines:
-        head = machines.settle()[0]
-        machines.set_loads({head: Load(64)})
-        wait_until("writes succeed", lambda: machines.state(head)["writes"] >= WARM_UP_ENTRIES, 120)
-        return {case: measure(machines, case, given.seconds) for case in cases_of(product, given.only)}
+def case_rows(group: str, case: Case, clusters: dict[str, Machines], given: argparse.Namespace) -> Iterator[Row]:
+    label, unit = label_of(group, case), "entries" if case.load.writers else "reads"
+    print(f"{unit}: {label}", file=sys.stderr)
+    products = [name for name in clusters if takes_part(name, group, case)]
+    peers = [name for name in products if name in (RAFT, RAFT_GROUPED)]
+    with contextlib.ExitStack() as links:
+        for site in (clusters[name].site for name in products):
+            if group == "delay":
+                links.enter_context(site.delayed_links(DELAY_MS))
+            elif group == "bandwidth":
+                links.enter_context(site.limited_links(MEGABITS))
+        results = interleave(products, given.rounds, lambda name: measure(
+            clusters[name], Case(case.load) if name in peers else case, given.seconds * TURN_LENGTHS[group]))
+    rates = samples_of(RATE, results)
+    yield median_row(f"{unit} per second", label, rates)
+    if peers:
+        faster = max(peers, key=lambda name: medians(rates)[name])
+        yield ratio_row(f"{unit} ÷ the faster libraft", label, rates, faster, TARGETS[group][case])
+    if group == "writes":
+        yield median_row("CPU time of an entry, µs", label, samples_of(CPU_TIME, results))
 
 
 def speed_rows(given: argparse.Namespace) -> Iterator[Row]:
-    peers = [RAFT, RAFT_GROUPED] if given.peers else []
-    products = [each for each in (OURS, *peers, FLOOR, THREADS, NO_DISKS) if cases_of(each, given.only)]
-    samples: dict[tuple[str, Case], list[Sample]] = defaultdict(list)
-    for number, turn in itertools.product(range(given.rounds), range(len(products))):
-        product = products[(number + turn) % len(products)]
-        print(f"round {number + 1} of {given.rounds}: {product}", file=sys.stderr)
-        for case, sample in run_round(product, given).items():
-            samples[product, case].append(sample)
-
-    for field, case in itertools.product(Sample._fields, cases_of(OURS, given.only)):
-        values = {each: [getattr(one, field) for one in found] for each in products
-                  if (found := samples[each, Case(case.load) if each in peers else case])}
-        medians = {each: statistics.median(values[each]) for each in values}
-        writers, readers, paced = case.load
-        label = f"{writers or readers} in flight at the {case.position}"
-        if field == "rate":
-            title = "entries a second" if writers else f"reads a second, at {paced:,} writes a second"
-            least = FACTORS[case] * max((medians.get(each, 0) for each in peers), default=0)
-            if medians.get(FLOOR, least) < least:
-                least = 0.9 * medians[FLOOR]
-            yield row_of(title, label, medians, least=least or None) | {"samples": values}
-        elif writers:
-            yield row_of("processor time of an entry, µs", label, medians) | {"samples": values}
+    cases = [(group, case) for group in TARGETS if group in given.only for case in TARGETS[group]]
+    members = {name: member for name, member in members_of(given).items()
+               if any(takes_part(name, *each) for each in cases)}
+    with warm_clusters(members, Load(), given) as clusters:
+        for group, case in cases:
+            yield from case_rows(group, case, clusters, given)

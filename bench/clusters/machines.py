@@ -1,4 +1,4 @@
-"""Three members with a state machine, of artillery or of libraft. Each makes its own load (member_load.hpp)."""
+"""Three members with a state machine or objects, of artillery or of libraft. Each makes its own load."""
 import argparse
 import contextlib
 import select
@@ -12,42 +12,58 @@ from harness import wait_until
 from .site import ADDRESSES, HUB, Site, entering, new_site
 
 OURS, NO_DISKS, FLOOR, RAFT, RAFT_GROUPED = "ours", "without disks", "bare chain", "libraft", "libraft grouped"
-THREADS = "bare, threads"
+THREADS, BASELINE = "bare, threads", "baseline"
 PORT = 7946
 
 State = dict[str, int]
 
 
 class Load(NamedTuple):
+    """A command of member_load.hpp."""
     writers: int = 0
     readers: int = 0
     writes_a_second: int = 0
+    size: int = 256
 
 
 def rate(counter: str, before: State, after: State) -> float:
     return (after[counter] - before[counter]) * 1e9 / (after["ns"] - before["ns"])
 
 
-def program_of(product: str, folder: Path) -> Path:
-    kind = {RAFT: "raft", RAFT_GROUPED: "raft", FLOOR: "bare", THREADS: "bare"}.get(product, "log")
-    return folder / f"bench_{kind}_member"
+class Member(NamedTuple):
+    """The program that the three members run, and its first argument."""
+    folder: Path
+    kind: str = "log"
+    variant: str = "log=0"
+    has_disk: bool = True
+
+    def program(self) -> Path:
+        if not (path := self.folder.absolute() / f"bench_{self.kind}_member").exists():
+            raise RuntimeError(f"there is no {path}: `./dev bench state_machine --peers` builds it")
+        return path
+
+    def has_segments(self) -> bool:
+        return self.has_disk and self.kind != "bare"
+
+
+def builds(given: argparse.Namespace) -> dict[str, Path]:
+    """Returns the folder of the members' programs for each build."""
+    return {OURS: given.programs} | ({BASELINE: given.baseline} if given.baseline else {})
 
 
 class Machines:
-    def __init__(self, site: Site, product: str, programs: Path, snapshot_mib: int) -> None:
-        self.site, self._product = site, product
-        variants = {RAFT: "single", RAFT_GROUPED: "grouped", FLOOR: "alone", THREADS: "threads"}
-        self._words = [str(program_of(product, programs)), variants.get(product, str(snapshot_mib))]
+    def __init__(self, site: Site, name: str, member: Member) -> None:
+        self.site, self.name, self._member = site, name, member
         self._loads: dict[str, Load] = {}
-        for name in ADDRESSES:
-            self.start(name)
+        for each in ADDRESSES:
+            self.start(each)
 
     def start(self, name: str) -> None:
         folder = self.site.folder / name
         folder.mkdir()
         addresses = [f"{each}:{PORT}" for each in (ADDRESSES.get(name, HUB), *ADDRESSES.values())]
-        self.site.start(name, *self._words, "" if self._product == NO_DISKS else folder, *addresses,
-                        prefix=entering(name), environment={"TMPDIR": folder}, stdin=subprocess.PIPE,
+        self.site.start(name, self._member.program(), self._member.variant, folder if self._member.has_disk else "",
+                        *addresses, prefix=entering(name), environment={"TMPDIR": folder}, stdin=subprocess.PIPE,
                         stdout=subprocess.PIPE)
         self._loads[name] = Load()
 
@@ -59,41 +75,46 @@ class Machines:
         process = self.site[name].popen
         assert process.stdin and process.stdout
         with contextlib.suppress(BrokenPipeError):
-            process.stdin.write(b"%d %d %d\n" % self._loads[name])
+            process.stdin.write(b"%d %d %d %d\n" % self._loads[name])
             process.stdin.flush()
         if not select.select([process.stdout], [], [], 30)[0] or not (line := process.stdout.readline()):
-            raise RuntimeError(f"member {name} ({self._product}) has ended, or does not answer")
+            raise RuntimeError(f"member {name} ({self.name}) has ended, or does not answer")
         return {key: int(number) for key, number in (word.split("=") for word in line.decode().split())}
 
     def states(self) -> dict[str, State]:
         return {name: self.state(name) for name in self._loads}
 
     def set_loads(self, loads: dict[str, Load]) -> None:
-        """The other members become idle."""
-        self._loads = {name: loads.get(name, Load()) for name in self._loads}
+        """The other members become idle. All get the size, since it determines when libraft takes snapshots."""
+        idle = Load(size=next(iter((loads or self._loads).values())).size)
+        self._loads = {name: loads.get(name, idle) for name in self._loads}
         self.states()
 
     def settle(self) -> list[str]:
         """Ends the load, and waits until each machine has each write once. Returns the head or leader first."""
         def is_settled() -> bool:
             states = self.states().values()
-            return all(one["ready"] and one["count"] == sum(each["writes"] for each in states) for one in states)
+            writes = sum(one["writes"] for one in states)
+            return all(one["ready"] and not one["open"] and one.get("count", writes) == writes for one in states)
 
         self.set_loads({})
-        wait_until(f"three machines have all acknowledged entries ({self._product})", is_settled)
+        wait_until(f"three machines have all acknowledged entries ({self.name})", is_settled, interval=0.01)
         return sorted(self._loads, key=lambda name: self.state(name)["place"])
+
+    def pids(self) -> list[int]:
+        return [self.site[name].pid for name in self._loads]
 
     def processor_seconds(self) -> float:
         return sum(map(self.site.processor_seconds, self._loads))
 
 
 @contextlib.contextmanager
-def new_machines(product: str, given: argparse.Namespace, snapshot_mib: int = 0) -> Iterator[Machines]:
+def new_machines(name: str, member: Member, given: argparse.Namespace) -> Iterator[Machines]:
     with new_site(given.dir) as site:
         try:
-            machines = Machines(site, product, given.programs, snapshot_mib)
+            machines = Machines(site, name, member)
             yield machines
             machines.settle()
         finally:
             if given.keep:
-                site.keep_logs(given.keep / product)
+                site.keep_logs(given.keep / name)

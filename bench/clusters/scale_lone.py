@@ -8,11 +8,11 @@ from harness import Agent, wait_until
 
 from . import batches
 from .batches import Load, Stream
+from .chain import agent_builds
 from .machine_report import Row, row_of
-from .machines import OURS
+from .machines import BASELINE, OURS
 from .site import Site, new_site
 
-BASELINE = "baseline"
 ADDRESS = ("127.0.0.1", 6379)
 STARTS, WRITES = "lone node: start to first write, ms", "lone node: writes per second"
 ROUNDS = 15
@@ -59,7 +59,7 @@ def idle_ms(site: Site, name: str, program: str, seconds: int) -> float:
 
 
 def lone_rows(given: argparse.Namespace) -> Iterator[Row]:
-    programs = {OURS: given.artillery} | ({BASELINE: given.baseline} if given.baseline else {})
+    programs = agent_builds(given)
     with new_site(given.dir) as site:
         agents = {name: Agent(site, name, program) for name, program in programs.items()}
         rounds = [{name: one_round(agent) for name, agent in agents.items()} for _ in range(ROUNDS)]

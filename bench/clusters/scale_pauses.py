@@ -8,8 +8,8 @@ from harness import wait_until
 
 from . import batches, etcd, shares
 from .batches import Load
+from .chain import agent_builds
 from .machine_report import Row, row_of
-from .machines import OURS
 from .many_chains import ManyChains
 from .site import Site, new_site
 
@@ -43,16 +43,17 @@ def keep_logs(site: Site, case: str, given: argparse.Namespace) -> None:
         site.keep_logs(given.keep / case.replace(" ", "-").replace("'", ""))
 
 
-def crash(case: str, choose: Callable[[ManyChains], str], has_etcd: bool, number: int,
+def crash(build: str, case: str, choose: Callable[[ManyChains], str], has_etcd: bool, number: int,
           given: argparse.Namespace) -> tuple[float, float]:
     with new_site(given.dir) as site:
         urls = etcd.Etcd(site, given.etcd).servers.urls if has_etcd else ""
-        cluster = ManyChains(site, given.artillery, NODES, NODES, urls)
+        cluster = ManyChains(site, agent_builds(given)[build], NODES, NODES, urls)
         victim = choose(cluster)
         pauses = split(gaps_during(cluster, victim, site[victim].popen.kill),
                        [victim in nodes for nodes in cluster.chains()])
-        print(f"crash of {victim}, {case}: {pauses[0]:.0f} ms, other chains {pauses[1]:.0f} ms", file=sys.stderr)
-        keep_logs(site, f"{case} {number}", given)
+        print(f"{build}: crash of {victim}, {case}: {pauses[0]:.0f} ms, other chains {pauses[1]:.0f} ms",
+              file=sys.stderr)
+        keep_logs(site, f"{build} {case} {number}", given)
         return pauses
 
 
@@ -61,23 +62,23 @@ def crash_rows(given: argparse.Namespace) -> Iterator[Row]:
         "outside the root": lambda cluster: next(name for name in cluster.names if name not in cluster.root()),
         "the root's head": lambda cluster: cluster.root()[0],
         "the root's tail": lambda cluster: cluster.root()[-1]}
-    trials = {case: [crash(case, choose, False, i, given) for i in range(given.times)]
-              for case, choose in cases.items()}
+    builds = agent_builds(given)
+    trials = {case: [{build: crash(build, case, choose, False, i, given) for build in builds}
+                     for i in range(given.times)] for case, choose in cases.items()}
     if given.peers:
         case = "with etcd"
-        trials[case] = [crash(case, lambda cluster: cluster.names[i % NODES], True, i, given)
-                        for i in range(given.times)]
+        trials[case] = [{build: crash(build, case, lambda cluster: cluster.names[i % NODES], True, i, given)
+                         for build in builds} for i in range(given.times)]
     for case, pauses in trials.items():
-        yield row_of("crash: longest pause of its chains, ms", case, {OURS: max(each[0] for each in pauses)},
+        own, others = ({build: max(each[build][part] for each in pauses) for build in builds} for part in (0, 1))
+        yield row_of("crash: longest pause of its chains, ms", case, own,
                      most=500 if case in cases else ETCD_LEASE_MS + 500)
-    for case, pauses in trials.items():
-        yield row_of("crash: longest gap of other chains, ms", case, {OURS: max(each[1] for each in pauses)},
-                     most=UNDISTURBED_MS)
+        yield row_of("crash: longest gap of other chains, ms", case, others, most=UNDISTURBED_MS)
 
 
-def move_rows(given: argparse.Namespace) -> Iterator[Row]:
+def move(build: str, given: argparse.Namespace) -> tuple[float, float]:
     with new_site(given.dir) as site:
-        cluster = ManyChains(site, given.artillery, NODES, NODES)
+        cluster = ManyChains(site, agent_builds(given)[build], NODES, NODES)
         victim, epochs = cluster.names[-1], cluster.epochs()
 
         def drain() -> None:
@@ -85,17 +86,26 @@ def move_rows(given: argparse.Namespace) -> Iterator[Row]:
             cluster.await_rest(NODES - 1)
 
         gaps = gaps_during(cluster, victim, drain)
-        moved, others = split(gaps, [before != after for before, after in zip(epochs, cluster.epochs())])
-        keep_logs(site, "drain", given)
-    yield row_of("drain: longest pause, ms", "chains that move", {OURS: moved}, most=100)
-    yield row_of("drain: longest pause, ms", "other chains", {OURS: others}, most=UNDISTURBED_MS)
+        keep_logs(site, f"{build} drain", given)
+        return split(gaps, [before != after for before, after in zip(epochs, cluster.epochs())])
 
 
-def idle_rows(given: argparse.Namespace) -> Iterator[Row]:
+def move_rows(given: argparse.Namespace) -> Iterator[Row]:
+    pauses = {build: move(build, given) for build in agent_builds(given)}
+    moved, others = ({build: each[part] for build, each in pauses.items()} for part in (0, 1))
+    yield row_of("drain: longest pause, ms", "chains that move", moved, most=100)
+    yield row_of("drain: longest pause, ms", "other chains", others, most=UNDISTURBED_MS)
+
+
+def idle_percent(build: str, given: argparse.Namespace) -> float:
     with new_site(given.dir) as site:
-        pids = ManyChains(site, given.artillery, 3, 12).pids()
+        pids = ManyChains(site, agent_builds(given)[build], 3, 12).pids()
         before = [shares.processor_seconds(node) for node in pids]
         time.sleep(given.seconds)
         most = max(shares.processor_seconds(node) - used for node, used in zip(pids, before))
-    yield row_of("an idle node, % of a processor", "12 replicas and the root", {OURS: 100 * most / given.seconds},
-                 most=1)
+    return float(100 * most / given.seconds)
+
+
+def idle_rows(given: argparse.Namespace) -> Iterator[Row]:
+    yield row_of("an idle node, % of a processor", "12 replicas and the root",
+                 {build: idle_percent(build, given) for build in agent_builds(given)}, most=1)

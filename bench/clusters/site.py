@@ -29,6 +29,12 @@ def positive(text: str) -> int:
     return int(text)
 
 
+def positive_seconds(text: str) -> float:
+    if not 0 < float(text) <= 3600:
+        raise argparse.ArgumentTypeError(f"invalid time {text}: expected more than 0 and at most 3600 seconds")
+    return float(text)
+
+
 def some_of(known: list[str], text: str) -> list[str]:
     if not set(text.split(",")) <= set(known):
         raise argparse.ArgumentTypeError(f"invalid list '{text}': expected some of {','.join(known)}")
@@ -58,9 +64,37 @@ def entering(name: str) -> list[Word]:
 
 
 class Site(Processes):
+    def __init__(self, folder: Path, at_hub: list[Word]) -> None:
+        """`at_hub` is the prefix that runs a command in the namespaces of the bridge."""
+        super().__init__(folder, log_lines=2)
+        self._at_hub = at_hub
+
     def cut(self, name: str) -> None:
         """Drops all packets of a machine. Its interface stays up."""
-        run("ip", "link", "set", f"to-{name}", "nomaster")
+        run(*self._at_hub, "ip", "link", "set", f"to-{name}", "nomaster")
+
+    @contextlib.contextmanager
+    def limited_links(self, megabits: int) -> Iterator[None]:
+        """Limits what each machine sends per second."""
+        for name in ADDRESSES:
+            run(*self._at_hub, *entering(name), "tc", "qdisc", "add", "dev", "eth0", "root", "tbf",
+                "rate", f"{megabits}mbit", "burst", "32k", "latency", "50ms")
+        yield
+        for name in ADDRESSES:
+            run(*self._at_hub, *entering(name), "tc", "qdisc", "del", "dev", "eth0", "root")
+
+    @contextlib.contextmanager
+    def delayed_links(self, milliseconds: int) -> Iterator[None]:
+        """Delays the packets between the machines in each direction. Meanwhile, they cannot reach HUB."""
+        line = self.start("delay", sys.executable, Path(__file__).resolve().with_name("delay_line.py"), milliseconds,
+                          *(f"to-{name}" for name in ADDRESSES), prefix=self._at_hub)
+        line.wait_until("the delay line forwards", lambda: "forwarding" in line.output())
+        for name in ADDRESSES:
+            self.cut(name)
+        yield
+        for name in ADDRESSES:
+            run(*self._at_hub, "ip", "link", "set", f"to-{name}", "master", "hub")
+        line.kill()
 
     def delay_syncs(self, name: str, seconds: int) -> None:
         """Uses strace, since programs in Go ignore LD_PRELOAD."""
@@ -75,7 +109,7 @@ class Site(Processes):
 
 @contextlib.contextmanager
 def new_site(directory: str) -> Iterator[Site]:
-    """Moves this process into a new network with only these machines. The network disappears with the process."""
+    """Moves this process into a new network with only these machines. Other open sites keep running."""
     if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS | CLONE_NEWNET) != 0:
         raise RuntimeError(f"cannot create namespaces: {os.strerror(ctypes.get_errno())}")
     run("mount", "--make-rprivate", "/")
@@ -88,7 +122,10 @@ def new_site(directory: str) -> Iterator[Site]:
         run("ip", "link", "add", f"to-{name}", "master", "hub", "up", "type", "veth", "peer", "eth0", "netns", name)
         run("ip", "-n", name, "-batch", "-",
             input=f"link set lo up\naddr add {address}/24 broadcast + dev eth0\nlink set eth0 up\n")
-    with tempfile.TemporaryDirectory(prefix="artillery-", dir=directory) as folder:
-        site = Site(Path(folder), log_lines=2)
+    with (tempfile.TemporaryDirectory(prefix="artillery-", dir=directory) as folder,
+          open("/proc/self/ns/mnt") as mounts, open("/proc/self/ns/net") as network):
+        files = f"/proc/{os.getpid()}/fd"
+        site = Site(Path(folder),
+                    ["nsenter", f"--mount={files}/{mounts.fileno()}", f"--net={files}/{network.fileno()}"])
         with site:
             yield site

@@ -42,7 +42,7 @@ command_bench() {
     for name in "${names[@]}"; do
       case "$name" in
         membership | shared_state) need "$packages_peers" ;;
-        state_machine) need "$packages_raft" ;;
+        counts | state_machine) need "$packages_raft" ;;
         discovery)
           need "$packages_namespaces"
           need_avahi || fail "Avahi and python-zeroconf are missing; see above"

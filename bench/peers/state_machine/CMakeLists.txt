@@ -1,7 +1,9 @@
-# The members of the clusters of bench/state_machine.py. README.md describes the benchmark.
-artillery_bench(log_member SOURCES log_member.cpp LINKS node replication base)
+# The members of the clusters of bench/state_machine.py and bench/counts.py. README.md describes the benchmarks.
+artillery_bench(log_member SOURCES log_member.cpp LINKS chains node replication base)
 artillery_bench(bare_member SOURCES bare_member.cpp LINKS net)
 add_custom_target(bench_state_machine DEPENDS bench_log_member bench_bare_member)
+add_custom_target(bench_counts)
+add_dependencies(bench_counts bench_state_machine)
 
 # `./dev bench state_machine --peers` installs these.
 find_library(ARTILLERY_RAFT_LIBRARY raft)

@@ -81,7 +81,7 @@ private:
 
   void handle(const header& got) {
     if (got.what == kind::entries) {
-      entries_.resize(got.count * peers::entry_size);
+      entries_.resize(got.count * load_.size());
       asio::read(previous_, asio::buffer(entries_));
       store(got.count);
     } else if (place_ == head) {
@@ -98,7 +98,7 @@ private:
   void submit() {
     const std::uint64_t count = load_.begin_writes();
     if (count == 0) return;
-    entries_.resize(count * peers::entry_size, 'e');
+    entries_.resize(count * load_.size(), 'e');
     store(count);
   }
 

@@ -1,4 +1,4 @@
-// A node with a replicated log, and a machine that counts entries. All settings are the defaults.
+// A node that submits entries to a machine that counts them, or that puts objects. All settings are the defaults.
 
 #include <algorithm>
 #include <asio/io_context.hpp>
@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <iostream>
+#include <optional>
 #include <span>
 #include <stdexcept>
 #include <string>
@@ -16,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "artillery/chains.hpp"
 #include "artillery/node.hpp"
 #include "artillery/replication/replicated_log.hpp"
 #include "member_load.hpp"
@@ -63,14 +65,21 @@ private:
   std::atomic<std::uint64_t> count_{0};
 };
 
+bool is_placed(const artillery::chains::chain_status& chain) {
+  return chain.copies == 3 && !chain.wanted.empty() && chain.view.replicas.front().id.node == chain.wanted.front();
+}
+
 class log_member {
 public:
-  log_member(artillery::node_config config, std::uint64_t padding_mib)
-      : machine_{padding_mib}, node_{context_.get_executor(), std::move(config)} {}
+  /// Without a log, each write is a put.
+  log_member(artillery::node_config config, bool has_log, std::uint64_t padding_mib)
+      : machine_{padding_mib}, node_{context_.get_executor(), std::move(config)} {
+    if (has_log) log_.emplace(node_, machine_);
+  }
 
   void run() {
     node_.async_run([](std::error_code error) { peers::fail_member("the node", error.message()); });
-    log_.async_run([this](std::error_code) { peers::fail_member("the log", log_.status().problem); });
+    if (log_) log_->async_run([this](std::error_code) { peers::fail_member("the log", log_->status().problem); });
     when_readable(commands_, &log_member::obey);
     when_readable(pace_, &log_member::submit_paced);
     context_.run();
@@ -87,34 +96,58 @@ private:
 
   void obey() {
     load_.read_command();
-    const replication::view chain = node_.chain().value_or(replication::view{});
-    const auto own = std::ranges::find(chain.replicas, node_.self().id, [](const auto& each) { return each.id.node; });
-    const replication::log_status status = log_.status();
-    const bool is_copy = own != chain.replicas.end() && status.state == replication::machine_state::complete;
-    load_.answer({{"ready", is_copy && chain.replicas.size() == 3},
-                  {"epoch", chain.epoch},
-                  {"place", own - chain.replicas.begin()},
-                  {"count", machine_.last_applied()},
-                  {"first", status.first},
-                  {"loaded", status.snapshots_loaded}});
+    entry_.resize(load_.size(), 'e');
+    answer();
     submit(load_.begin_writes());
     read();
   }
 
+  void answer() {
+    const replication::view chain = node_.chain().value_or(replication::view{});
+    const auto own = std::ranges::find(chain.replicas, node_.self().id, [](const auto& each) { return each.id.node; });
+    const auto place = static_cast<std::uint64_t>(own - chain.replicas.begin());
+    bool is_ready = own != chain.replicas.end() && chain.replicas.size() == 3;
+    std::uint64_t epochs = chain.epoch;
+    for (const auto& each : artillery::chains::status_of(node_).chains) {
+      is_ready = is_ready && is_placed(each);
+      epochs += each.view.epoch;
+    }
+    if (!log_) return load_.answer({{"ready", is_ready}, {"epoch", epochs}, {"place", place}});
+    const replication::log_status status = log_->status();
+    load_.answer({{"ready", is_ready && status.state == replication::machine_state::complete},
+                  {"epoch", epochs},
+                  {"place", place},
+                  {"count", machine_.last_applied()},
+                  {"first", status.first},
+                  {"loaded", status.snapshots_loaded}});
+  }
+
   void submit_paced() { submit(load_.begin_paced_writes()); }
   void submit(std::uint64_t count) {
-    for (; count > 0; --count) {
-      log_.async_submit(entry_, [this](std::error_code error, const replication::submit_result& result) {
-        if (error || !result.value) peers::fail_member("async_submit", error.message() + ' ' + result.problem);
-        load_.end_write();
-        submit(load_.begin_writes());
-      });
-    }
+    for (; count > 0; --count) log_ ? submit_entry() : put();
+  }
+  void submit_entry() {
+    log_->async_submit(entry_, [this](std::error_code error, const replication::submit_result& result) {
+      if (error || !result.value) peers::fail_member("async_submit", error.message() + ' ' + result.problem);
+      end_write();
+    });
+  }
+  void put() {
+    constexpr std::uint64_t keys = 1000;
+    node_.async_put("key:" + std::to_string(keys + puts_++ % keys), entry_, [this](std::error_code error, const auto&) {
+      if (error) peers::fail_member("async_put", error.message());
+      end_write();
+    });
+  }
+  void end_write() {
+    load_.end_write();
+    submit(load_.begin_writes());
   }
 
   void read() {
     for (auto left = load_.begin_reads(); left > 0; --left) {
-      log_.async_barrier([this](std::error_code error, std::uint64_t /*index*/) {
+      if (!log_) peers::fail_member("a read", "only a member with a log reads");
+      log_->async_barrier([this](std::error_code error, std::uint64_t /*index*/) {
         if (error) peers::fail_member("async_barrier", error.message());
         load_.end_read(machine_.last_applied());
         read();
@@ -122,21 +155,27 @@ private:
     }
   }
 
-  const std::string entry_ = std::string(peers::entry_size, 'e');  // each call copies it
+  std::string entry_;  // each call copies it
+  std::uint64_t puts_ = 0;
   peers::member_load load_;
   asio::io_context context_{1};
   asio::posix::stream_descriptor commands_{context_, STDIN_FILENO};
   asio::posix::stream_descriptor pace_{context_, load_.pace()};
   entry_counter machine_;
   artillery::node node_;
-  replication::replicated_log log_{node_, machine_};
+  std::optional<replication::replicated_log> log_;
 };
 
 }  // namespace
 
 int main(int count, char** words) try {
-  if (count < 5) throw std::invalid_argument{"expected PADDING_MIB DIRECTORY OWN_ADDRESS ALL_ADDRESSES..."};
+  const std::string variant = count < 5 ? "" : words[1];
+  const bool has_log = variant.starts_with("log=");
+  if (!has_log && !variant.starts_with("puts="))
+    throw std::invalid_argument{"expected log=PADDING_MIB|puts=CHAINS DIRECTORY OWN_ADDRESS ALL_ADDRESSES..."};
+  const std::size_t number = std::stoul(variant.substr(variant.find('=') + 1));
   artillery::node_config config;
+  if (!has_log && number > 1) config.chains = artillery::chains::layout({.count = number});
   config.directory = words[2];
   config.bind = artillery::parse_endpoint(words[3]).value();
   for (int i = 4; i < count; ++i) config.seeds.push_back(artillery::parse_endpoint(words[i]).value());
@@ -147,7 +186,7 @@ int main(int count, char** words) try {
     const auto now = artillery::clock::now().time_since_epoch() / std::chrono::milliseconds{1};
     std::cerr << now << " ms " << component << ": " << message << '\n';
   };
-  log_member{std::move(config), std::stoull(words[1])}.run();
+  log_member{std::move(config), has_log, has_log ? number : 0}.run();
 } catch (const std::exception& failed) {
   peers::fail_member("the member", failed.what());
 }

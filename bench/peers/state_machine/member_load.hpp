@@ -1,5 +1,6 @@
 #pragma once
 
+#include <sys/resource.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
 
@@ -15,8 +16,6 @@
 
 namespace peers {
 
-inline constexpr std::size_t entry_size = 256;
-
 /// Ends the process. The benchmark then fails, and prints this line.
 [[noreturn]] inline void fail_member(std::string_view call, std::string_view problem) {
   std::cerr << call << " failed: " << problem << '\n';
@@ -25,17 +24,19 @@ inline constexpr std::size_t entry_size = 256;
 
 /// Decides when a member of either product starts a write or a read, and counts them.
 ///
-/// Each line of the standard input sets the load: "<writes in flight> <reads in flight> <writes a second>". The member
-/// answers with a line of "name=number" words.
+/// Each line of the standard input sets the load: "<writes in flight> <reads in flight> <writes a second> <bytes of a
+/// write>". The member answers with a line of "name=number" words.
 class member_load {
 public:
   /// A descriptor that is readable when a paced write is due. The timers of libuv are too coarse for that.
   [[nodiscard]] int pace() const noexcept { return pace_; }
+  /// Size of an entry or a value in bytes.
+  [[nodiscard]] std::size_t size() const noexcept { return size_; }
 
   /// Call this when the standard input is readable.
   void read_command() {
     long rate = 0;
-    if (!(std::cin >> writers_ >> readers_ >> rate)) fail_member("reading a command", "expected three numbers");
+    if (!(std::cin >> writers_ >> readers_ >> rate >> size_)) fail_member("reading a command", "expected four numbers");
     if (std::exchange(rate_, rate) == rate) return;
     const timespec interval{0, rate == 0 ? 0 : 999'999'999 / rate};
     const itimerspec timer{interval, interval};
@@ -44,8 +45,11 @@ public:
 
   void answer(std::initializer_list<std::pair<std::string_view, std::uint64_t>> state) {
     const auto now = std::chrono::steady_clock::now();
+    rusage used{};
+    ::getrusage(RUSAGE_SELF, &used);
     std::cout << "ns=" << now.time_since_epoch().count() << " writes=" << writes_ << " reads=" << reads_
-              << " gap_ns=" << std::exchange(longest_gap_, {}).count();
+              << " gap_ns=" << std::exchange(longest_gap_, {}).count() << " open=" << open_writes_ + open_reads_
+              << " wake_ups=" << used.ru_nvcsw << " disk_bytes=" << used.ru_oublock * 512;
     for (const auto& [name, number] : state) std::cout << ' ' << name << '=' << number;
     std::cout << '\n' << std::flush;
   }
@@ -81,6 +85,7 @@ private:
 
   int pace_ = ::timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK);
   long rate_ = 0;
+  std::size_t size_ = 0;
   std::uint64_t writers_ = 0;
   std::uint64_t readers_ = 0;
   std::uint64_t open_writes_ = 0;

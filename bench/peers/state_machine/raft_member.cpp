@@ -47,7 +47,7 @@ void submit(std::uint64_t count) {
   std::vector<raft_buffer> entries(self.groups ? count : 1);
   for (; count > 0; count -= entries.size()) {
     for (raft_buffer& each : entries)
-      each = {std::memset(raft_malloc(peers::entry_size), 'e', peers::entry_size), peers::entry_size};
+      each = {std::memset(raft_malloc(self.load.size()), 'e', self.load.size()), self.load.size()};
     check("raft_apply", raft_apply(&self.server, new (struct raft_apply){}, entries.data(),
                                    static_cast<unsigned>(entries.size()), end_request));
   }
@@ -66,6 +66,8 @@ void start_calls(uv_prepare_t* /*handle*/) {
 
 void obey(uv_poll_t* /*handle*/, int /*status*/, int /*events*/) {
   self.load.read_command();
+  raft_set_snapshot_threshold(&self.server, static_cast<unsigned>((64U << 20U) / self.load.size()));
+  raft_set_snapshot_trailing(&self.server, static_cast<unsigned>((8U << 20U) / self.load.size()));
   raft_id leader = 0;
   const char* address = nullptr;
   raft_leader(&self.server, &leader, &address);
@@ -126,8 +128,6 @@ void start_server(const char* directory, const std::string& own, std::span<char*
     check("raft_configuration_add", raft_configuration_add(&voters, voters.n + 1, each, RAFT_VOTER));
   check("raft_bootstrap", raft_bootstrap(&self.server, &voters));
   raft_configuration_close(&voters);
-  raft_set_snapshot_threshold(&self.server, (64U << 20U) / peers::entry_size);
-  raft_set_snapshot_trailing(&self.server, (8U << 20U) / peers::entry_size);
   check("raft_start", raft_start(&self.server));
 }
 

@@ -1,0 +1,30 @@
+"""Interleaved rounds, so that changes in the speed of the host affect all contenders alike."""
+import statistics
+from collections.abc import Callable, Iterable
+from typing import TypeVar
+
+Result = TypeVar("Result")
+Samples = dict[str, list[float]]  # for each contender, a figure of each round
+
+
+def interleave(contenders: Iterable[str], rounds: int, measure: Callable[[str], Result]) -> dict[str, list[Result]]:
+    """Each round begins with another contender."""
+    names = list(contenders)
+    results: dict[str, list[Result]] = {name: [] for name in names}
+    for number in range(rounds):
+        for turn in range(len(names)):
+            name = names[(number + turn) % len(names)]
+            results[name].append(measure(name))
+    return results
+
+
+def samples_of(figure: str, results: dict[str, list[dict[str, float]]]) -> Samples:
+    return {name: [one[figure] for one in rounds] for name, rounds in results.items()}
+
+
+def medians(samples: Samples) -> dict[str, float]:
+    return {name: statistics.median(values) for name, values in samples.items()}
+
+
+def ratios(values: list[float], bases: list[float]) -> list[float]:
+    return [value / base for value, base in zip(values, bases)]
