@@ -50,6 +50,20 @@ TEST_CASE("a stall of under four beats costs no replica, although commits replac
   CHECK(chain.new_views() == 0);
 }
 
+TEST_CASE("a stall of under four beats costs no replica between sparse writes", "[replication]") {
+  steady_chain chain;
+  for (int i = 0; i < 3; ++i) {
+    chain.world.run_for(110ms);
+    chain.put("k", "v");
+  }
+  chain.world.run_for(GENERATE(range(0, 6)) * 20ms);
+  chain.world.pause(chain.host(2));
+  chain.world.run_for(190ms);
+  chain.world.resume(chain.host(2));
+  chain.world.run_for(500ms);
+  CHECK(chain.new_views() == 0);
+}
+
 TEST_CASE("a cut between head and middle costs one of them", "[replication][failover]") {
   steady_chain chain;
   chain.world.cut(chain.host(0), chain.host(1));

@@ -119,7 +119,7 @@ TEST_CASE("twelve idle chains and their root stay within their budget of message
   chains_scene scene{12};
   const auto idle = scene.per_second([&](duration time) { scene.world.run_for(time); });
   CHECK(idle.frames <= 300);
-  CHECK(idle.datagrams <= 320);
+  CHECK(idle.datagrams <= 270);
 }
 
 TEST_CASE("chains with a light load need few messages besides those of their writes", "[chains][budget]") {
@@ -127,8 +127,8 @@ TEST_CASE("chains with a light load need few messages besides those of their wri
   scene.write_for(1s, scene.in_root(0));
   const auto light = scene.per_second([&](duration time) { scene.write_for(time, scene.in_root(0)); });
   CHECK(light.writes >= 140);
-  CHECK(light.frames <= 1700);
-  CHECK(light.datagrams <= 320);
+  CHECK(light.frames <= 1850);
+  CHECK(light.datagrams <= 270);
 }
 
 TEST_CASE("busy chains pause briefly when a node of their idle root fails", "[chains][failover]") {
@@ -139,7 +139,7 @@ TEST_CASE("busy chains pause briefly when a node of their idle root fails", "[ch
   scene.write_for(1s, survivor);
   SECTION("it is killed") {
     scene.cluster.kill(victim, false);
-    CHECK(scene.write_for(2s, survivor) <= 500ms);
+    CHECK(scene.write_for(2s, survivor) <= 400ms);
   }
   SECTION("it is stopped") {
     victim.process->modules().pause();

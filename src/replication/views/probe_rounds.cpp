@@ -85,7 +85,10 @@ void probe_rounds::poll(bool has_waiting_reads, const probe_step& step) {
   if (has_client && !is_busy) beat_ = std::min(beat_, std::max(step.config.beat_min, step.config.failed_after / 10));
   due_at_ = step.now + beat_;
   // A record that arrived after the last round has passed every replica, and every disk that writers wait for.
-  const bool is_proven = step.data.commit() > std::exchange(last_seq_at_round_, records.last_seq());
+  const std::uint64_t known = std::exchange(last_seq_at_round_, records.last_seq());
+  const bool is_proven = step.data.commit() > known;
+  // With sparser writes, a round without a commit is usual, and must not count against anybody.
+  const bool is_steady = step.data.commit() > known + 1;
   if (!was_due || (!is_wanted && step.now < records.front().arrived + beat_)) return;
   const bool is_well = is_busy && is_all_well(step);
   sleeps_through_round_ = is_well && records.empty() && step.authority.is_idle_root(step);
@@ -93,7 +96,7 @@ void probe_rounds::poll(bool has_waiting_reads, const probe_step& step) {
     due_at_ = next_tick(step.now, sleeps_through_round_ ? 2 * shortest_beat(step.config) : beat_);
   plan_padding(step.data);
   const bool may_skip = is_well && !has_waiting_reads && !sleeps_through_round_ && skipped_rounds_ < skipped_rounds_max;
-  if (is_proven && may_skip) return skip_round();
+  if (is_steady && may_skip) return skip_round();
   run_round(skipped_rounds_ > 0 && (!is_proven || step.authority.is_idle_root(step)), step);
 }
 
