@@ -127,7 +127,7 @@ TEST_CASE("chains with a light load need few messages besides those of their wri
   scene.write_for(1s, scene.in_root(0));
   const auto light = scene.per_second([&](duration time) { scene.write_for(time, scene.in_root(0)); });
   CHECK(light.writes >= 140);
-  CHECK(light.frames <= 1850);
+  CHECK(light.frames <= 1800);
   CHECK(light.datagrams <= 270);
 }
 
@@ -145,6 +145,18 @@ TEST_CASE("busy chains pause briefly when a node of their idle root fails", "[ch
     victim.process->modules().pause();
     CHECK(scene.write_for(3s, survivor) <= 2s);
   }
+}
+
+TEST_CASE("an idle root drops a stopped replica within six beats, and no lease lapses", "[chains][failover]") {
+  const std::size_t place = GENERATE(0U, 1U, 2U);
+  chains_scene scene{2};
+  scene.world.run_for(GENERATE(0ms, 130ms, 260ms));
+  sim::node_process& survivor = *scene.in_root((place + 1) % 3).process;
+  const auto has_lapsed = [&] { return survivor.replica(0)->core().serving().lease_until <= survivor.modules().now(); };
+  scene.in_root(place).process->modules().pause();
+  CHECK_FALSE(scene.world.run_until(has_lapsed, 300ms));
+  CHECK(scene.cluster.checks().newest_view().replicas.size() == 2);
+  CHECK_FALSE(scene.world.run_until(has_lapsed, 500ms));
 }
 
 }  // namespace
