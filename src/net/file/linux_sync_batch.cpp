@@ -6,6 +6,9 @@
 #include <array>
 #include <bitset>
 #include <chrono>
+#include <exception>
+#include <thread>
+#include <utility>
 
 #include "net/file/linux_file.hpp"
 #include "net/file/sync_batch.hpp"
@@ -19,14 +22,11 @@ public:
   linux_sync_batch() = default;
   linux_sync_batch(const linux_sync_batch&) = delete;
   linux_sync_batch& operator=(const linux_sync_batch&) = delete;
-  ~linux_sync_batch() override {
-    if (context_ != 0) ::syscall(SYS_io_destroy, context_);
-  }
+  ~linux_sync_batch() override { close(); }
 
-  std::size_t submit(std::span<const int> files) override {
-    if (context_ == 0)
-      is_usable_ = ::syscall(SYS_io_setup, files_max, &context_) == 0 && get_events(0, duration{0}) == 0;
-    if (!is_usable_) return 0;
+  std::size_t submit(std::span<const int> files, std::error_code& refusal) override {
+    refusal = open();
+    if (refusal) return 0;
     const std::size_t count = std::min(files.size(), files_max);
     std::array<iocb*, files_max> list{};
     for (std::size_t i = 0; i < count; ++i) {
@@ -36,6 +36,10 @@ public:
       list[i] = &requests_[i];
     }
     const auto started = static_cast<std::size_t>(std::max(0L, ::syscall(SYS_io_submit, context_, count, list.data())));
+    if (started == 0) {
+      refusal = last_file_error();
+      close();
+    }
     for (std::size_t i = 0; i < started; ++i) running_.set(i);
     return started;
   }
@@ -52,6 +56,26 @@ public:
   }
 
 private:
+  std::error_code open() {
+    if (context_ != 0) return {};
+    // A filter of system calls may allow only some of these.
+    if (::syscall(SYS_io_setup, files_max, &context_) == 0 && get_events(0, duration{0}) == 0) return {};
+    const std::error_code error = last_file_error();
+    close();
+    return error;
+  }
+
+  /// Uses another thread, since `io_destroy` takes about 35 ms, and an event loop may destroy this object.
+  void close() noexcept {
+    if (context_ == 0) return;
+    const auto destroy = [context = std::exchange(context_, 0)] { ::syscall(SYS_io_destroy, context); };
+    try {
+      std::thread{destroy}.detach();
+    } catch (const std::exception&) {
+      destroy();
+    }
+  }
+
   long get_events(std::size_t count, std::optional<duration> timeout) {
     constexpr std::chrono::seconds second{1};
     const std::chrono::nanoseconds time = timeout.value_or(duration{0});
@@ -67,11 +91,10 @@ private:
       if (running_[i]) into.push_back({i, error});
     }
     running_.reset();
-    is_usable_ = false;
+    close();
   }
 
   aio_context_t context_ = 0;
-  bool is_usable_ = false;
   std::bitset<files_max> running_;
   std::array<iocb, files_max> requests_{};
   std::array<io_event, files_max> events_{};

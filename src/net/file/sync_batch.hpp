@@ -27,8 +27,8 @@ public:
   virtual ~sync_batch() = default;
 
   /// Starts to sync these descriptors, in order, and returns how many it has started. The caller must sync the rest.
-  /// All results of the last batch must have been collected.
-  [[nodiscard]] virtual std::size_t submit(std::span<const int> files) = 0;
+  /// All results of the last batch must have been collected. Sets `refusal` if it has started none.
+  [[nodiscard]] virtual std::size_t submit(std::span<const int> files, std::error_code& refusal) = 0;
   /// Waits for `count` results, or until the timeout. Replaces the contents of `into` with all new results.
   virtual void collect(std::size_t count, std::optional<duration> timeout, std::vector<result>& into) = 0;
 };

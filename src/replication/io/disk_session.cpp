@@ -118,6 +118,11 @@ std::uint64_t disk_session::synced(std::uint64_t items) {
     set_remark({});
     log_(log_level::warning, "the disk works again: it has finished a write after " + seconds_of(*hung));
   }
+  if (const auto refusal = rounds_ == nullptr ? std::error_code{} : rounds_->take_refusal()) {
+    log_(log_level::warning,
+         "the chains of this node sync their logs separately, which is slower: Linux AIO failed: " + refusal.message() +
+             ". Allow the system calls io_setup, io_submit, io_getevents and io_destroy, or raise fs.aio-max-nr");
+  }
   publish_figures();
   return items - std::min(items, kept_before_);
 }

@@ -17,8 +17,9 @@ using released = sync_rounds::outcome;
 
 /// A descriptor is the number of its log.
 struct scripted_batch final : sync_batch {
-  std::size_t submit(std::span<const int> files) override {
+  std::size_t submit(std::span<const int> files, std::error_code& refusal) override {
     ++batches;
+    if (accepts == 0) refusal = std::make_error_code(std::errc::operation_not_permitted);
     for (std::size_t i = 0; i < std::min(files.size(), accepts); ++i) running[i] = files[i];
     return running.size();
   }
@@ -147,6 +148,8 @@ TEST_CASE_METHOD(three_logs, "logs sync alone if the system refuses a batch or a
   rounds->run_round();
   check_synced_once({0, 1, 2});
   CHECK(rounds->offer(logs[0]) == (batch->accepts != 0));
+  CHECK(!rounds->take_refusal() == (batch->accepts != 0));
+  CHECK_FALSE(rounds->take_refusal());
 }
 
 TEST_CASE_METHOD(three_logs, "a file that hangs does not hold up the other logs", "[replication][storage]") {

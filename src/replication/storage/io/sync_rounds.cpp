@@ -55,7 +55,8 @@ sync_rounds::~sync_rounds() {
 
 bool sync_rounds::offer(member& log) try {
   const lock guard{mutex_};
-  if (is_stalled_ || !can_batch_ || offered_.size() == net::sync_batch::files_max) return false;
+  if (is_stalled_ || offered_.size() == net::sync_batch::files_max) return false;
+  if (refusal_ && clock::now() < retries_at_) return false;
   if (!is_runner_due_) {
     post_([weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->runner_woken_.notify_one();
@@ -74,6 +75,11 @@ bool sync_rounds::withdraw(member& log) {
   if (std::erase(offered_, &log) == 0) return false;
   --held_;
   return true;
+}
+
+std::error_code sync_rounds::take_refusal() {
+  const lock guard{mutex_};
+  return refusal_ && !std::exchange(is_refusal_taken_, true) ? refusal_ : std::error_code{};
 }
 
 // --- the threads ---
@@ -155,8 +161,10 @@ void sync_rounds::sync_files(lock& guard) {
   submitted_.clear();
   submitted_.swap(to_sync_);
   std::size_t running = 0;
-  call_file(guard, [&] { running = batch_->submit(files_); });
-  can_batch_ = running != 0;
+  std::error_code refusal;
+  call_file(guard, [&] { running = batch_->submit(files_, refusal); });
+  refusal_ = refusal;
+  if (refusal) retries_at_ = clock::now() + std::chrono::minutes{1};
   while (submitted_.size() > running) release(guard, take_member(submitted_), outcome::unfinished);
   if (running != 0) running -= collect(guard, running, slow_after_);
   if (running != 0 || is_stalled_) stall(guard);

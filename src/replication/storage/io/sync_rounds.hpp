@@ -65,6 +65,8 @@ public:
   [[nodiscard]] bool withdraw(member& log);
   /// Runs `event` on the event loop, in order. The events of a round share one handler.
   void deliver(std::function<void()> event);
+  /// Returns why the system has refused a batch. It returns an error at most once.
+  [[nodiscard]] std::error_code take_refusal();
   /// A log whose last write took longer than this should not be offered.
   [[nodiscard]] duration slow_after() const noexcept { return slow_after_; }
 
@@ -112,9 +114,11 @@ private:
   std::vector<std::function<void()>> events_;
   std::uint64_t calls_ = 0;
   std::uint64_t calls_checked_ = 0;
+  std::error_code refusal_;  // of the last batch
+  time_point retries_at_{};  // after a refusal
   bool is_in_call_ = false;
   bool is_stalled_ = false;
-  bool can_batch_ = true;
+  bool is_refusal_taken_ = false;
   bool holds_events_ = false;
   bool are_events_posted_ = false;
   bool is_runner_due_ = false;  // it runs, or its wake-up is posted
