@@ -274,6 +274,8 @@ void driver_base::stop(std::error_code why) {
   if (own.current_phase == state::phase::stopped) return;
   own.current_phase = state::phase::stopped;
   own.why_stopped = why;
+  // A posted stop may overtake the hand-over that sends the frames of the user's last call.
+  if (why == asio::error::operation_aborted && own.streams != nullptr) own.streams->send_queued();
   own.close_transports();
   on_stop(why);
   own.run_done(why);

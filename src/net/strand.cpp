@@ -7,6 +7,7 @@
 #include <asio/query.hpp>
 #include <atomic>
 #include <cstddef>
+#include <exception>
 #include <mutex>
 #include <thread>
 #include <typeinfo>
@@ -91,16 +92,18 @@ public:
       : of_{&of, {}}, takes_posted_{how.never_blocks}, rounds_{how.defers_hand_overs ? 0 : hand_over_rounds_max} {}
   turn(turn&&) noexcept = default;
   turn& operator=(turn&&) = delete;
-  /// Destroys the handlers if the user's executor drops this turn. They usually own the strand.
+  /// Destroys the handlers if the user's executor drops this turn. They usually own the strand. If the executor
+  /// throws instead, they stay until the next handler arrives.
   ~turn() {
     if (of_.state_ == nullptr) return;
     state& own = *of_.state_;
     handler_queue dropped;  // ends outside the lock
     const std::lock_guard guard{own.mutex};
-    dropped.splice(own.ready);
-    dropped.splice(own.posted);
-    dropped.splice(own.handed_over);
     own.has_turn = false;
+    own.ready.splice(own.posted);
+    if (std::uncaught_exceptions() != 0 && !own.is_shut_down) return;
+    dropped.splice(own.ready);
+    dropped.splice(own.handed_over);
   }
 
   static void schedule(state& own) {
@@ -213,7 +216,8 @@ bool strand::try_inline(void (*call)(void*), void* function) const {
   if (own.plain == nullptr || !own.plain->running_in_this_thread()) return false;
   {
     const std::lock_guard guard{own.mutex};
-    if (std::exchange(own.has_turn, true)) return false;
+    if (own.has_turn || !own.ready.empty()) return false;
+    own.has_turn = true;
   }
   // This runs at once. The executor passes an exception to the caller of `io_context::run`.
   asio::dispatch(own.plain->context().get_executor(), [&] { turn{own, mode_}.run([&] { call(function); }); });

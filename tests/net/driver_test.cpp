@@ -168,6 +168,22 @@ TEST_CASE("a driver passes datagrams and stream frames between its sockets and i
   CHECK(other.sees("down"));
 }
 
+TEST_CASE("a driver that is shut down still sends the frame of its last call", "[net][driver]") {
+  asio::io_context io;
+  runner one{io};
+  runner other{io};
+  one.object.core_side().call(
+      [&](parrot&, time_point, effects<std::string>& out) { out.open(1, other.object.core_side().streams_bound()); });
+  REQUIRE(other.sees("got hello by stream"));
+
+  submit(one.object.shared(), [](auto& self) {
+    self.call([](parrot&, time_point, effects<std::string>& out) { out.send(connection::stream(1), as_bytes("bye")); });
+  });
+  one.object.core_side().shut_down();
+
+  CHECK(other.sees("got bye by stream"));
+}
+
 TEST_CASE("the frames of one read are one step", "[net][driver]") {
   asio::io_context io;
   runner one{io};

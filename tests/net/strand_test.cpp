@@ -25,6 +25,21 @@ asio::any_io_executor executor_of(asio::io_context& context, kind_of_executor ki
   return asio::make_strand(context);
 }
 
+/// Throws in place of posting while `is_full` is set.
+struct limited_executor {
+  template <class Function>
+  void execute(Function function) const {
+    if (*is_full) throw std::bad_alloc{};
+    asio::post(*context, std::move(function));
+  }
+  [[nodiscard]] asio::execution_context& query(asio::execution::context_t /*property*/) const { return *context; }
+  static constexpr auto query(asio::execution::blocking_t /*property*/) { return asio::execution::blocking_t::never; }
+  bool operator==(const limited_executor&) const noexcept = default;
+
+  asio::io_context* context;
+  const bool* is_full;
+};
+
 }  // namespace
 
 TEST_CASE("a strand returns the executor that it was given", "[net][strand]") {
@@ -188,6 +203,25 @@ TEST_CASE("a strand continues in order after a handler throws", "[net][strand]")
   CHECK_FALSE(here.running_in_this_thread());
   context.run();
   CHECK(order == "one two");
+}
+
+TEST_CASE("a strand keeps its handlers if it cannot schedule a turn", "[net][strand]") {
+  asio::io_context context;
+  bool is_full = false;
+  const strand here{asio::any_io_executor{limited_executor{&context, &is_full}}};
+  std::string order;
+  asio::post(here, [&] {
+    asio::post(here, [&] { order += "kept"; });
+    is_full = true;
+  });
+  CHECK_THROWS_AS(context.run(), std::bad_alloc);
+
+  is_full = false;
+  context.restart();
+  asio::post(here, [&] { order += " next"; });
+  context.run();
+
+  CHECK(order == "kept next");
 }
 
 TEST_CASE("a context that is destroyed frees the handlers that own their strand", "[net][strand]") {

@@ -181,6 +181,13 @@ void stream_hub::send_held() {
   if (held_.empty()) held_ = std::move(streams);  // its memory is used again
 }
 
+void stream_hub::send_queued() {
+  for (const entry& one : streams_) {
+    if (one.was_up) held_.push_back(one.key);
+  }
+  send_held();
+}
+
 void stream_hub::close(std::uint64_t number) {
   entry* const at = streams_.find(number);
   if (at == nullptr) return;

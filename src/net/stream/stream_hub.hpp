@@ -90,6 +90,8 @@ public:
   void hold() noexcept { is_holding_ = true; }
   /// Sends what was kept, with one system call for each stream. The observer may get calls.
   void send_held();
+  /// Sends what any stream has queued, as far as its socket takes it now.
+  void send_queued();
   /// Ends a stream after sending what is queued. The observer receives nothing more about it.
   void close(std::uint64_t number);
   void read_while_congested(std::uint64_t number);
