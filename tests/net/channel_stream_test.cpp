@@ -72,7 +72,7 @@ TEST_CASE("a stream with a channel behaves like a plain one", "[net][link]") {
 
   SECTION("small and large frames keep their order, also through congestion") {
     for (std::size_t i = 1; i <= 200; ++i) {
-      send(i % 50 == 0 ? 3'000'000 : i % 3 * 3000);
+      send(i % 50 == 0 ? 3'000'000 : i % 23 * 190);
       if (i % 2 == 0) io.poll_one();
     }
     REQUIRE(runs_until(io, is_answered));
@@ -89,9 +89,11 @@ TEST_CASE("a stream with a channel behaves like a plain one", "[net][link]") {
     echo->shut_down();
     CHECK(runs_until(io, [&] { return client.told(1, link_state::down); }));
   }
-  SECTION("both ends go down with the link") {
+  SECTION("it loses nothing with the link") {
     own_links->shut_down();
-    CHECK(runs_until(io, [&] { return echo->is_down && client.told(1, link_state::down); }));
+    send(0);
+    REQUIRE(runs_until(io, is_answered));
+    CHECK((client.frames == sent));
   }
 }
 

@@ -54,13 +54,13 @@ public:
       ++from.shared;
       return;
     }
-    send_note(stream[1 - side], from.core.send_own());
+    send_own(stream[1 - side], from.core.send_own());
     stream[1 - side].inbox.emplace_back(frame);
   }
 
   void close(both_ends& stream, std::size_t side) {
     if (std::exchange(stream[side].has_ended, true)) return;
-    stream[side].core.release(sets[side]);
+    send_own(stream[1 - side], stream[side].core.release(sets[side]));
     stream[1 - side].inbox.emplace_back();
   }
 
@@ -69,21 +69,22 @@ public:
     stream_end& here = stream[side];
     if (here.has_ended || here.is_stalled) return false;
     if (takes_wake_up && std::exchange(here.is_woken, false)) {
-      send_note(stream[1 - side], here.core.update(sets[side], now));
+      send_own(stream[1 - side], here.core.update(sets[side], now));
     } else if (here.inbox.empty() || here.core.holds_own()) {
       return false;
     } else if (const auto frame = take(here.inbox); !frame) {
-      here.core.own_closed();
+      close(stream, side);
+      return true;
     } else if (here.core.receive_own(*frame)) {
       deliver(here, *frame);
     }
     for (;;) {
-      if (here.core.needs_update()) send_note(stream[1 - side], here.core.update(sets[side], now));
+      if (here.core.needs_update()) send_own(stream[1 - side], here.core.update(sets[side], now));
       const auto frame = here.core.next_shared();
       if (!frame) break;
       deliver(here, *frame);
     }
-    if (here.core.has_ended()) close(stream, side);
+    if (here.core.is_malformed()) close(stream, side);
     return true;
   }
 
@@ -105,7 +106,7 @@ public:
   bool flush(std::size_t side) {
     if (!sets[side].needs_flush()) return false;
     network out{*this, side};
-    sets[side].flush(out);
+    sets[side].flush(now, out);
     return true;
   }
 
@@ -183,8 +184,8 @@ private:
     return first;
   }
 
-  static void send_note(stream_end& to, const channel_core::note& text) {
-    if (!text.empty()) to.inbox.insert(to.inbox.end(), {bytes{}, bytes::copy(text)});
+  static void send_own(stream_end& to, const channel_core::own_frames& frames) {
+    to.inbox.insert(to.inbox.end(), frames.begin(), frames.end());
   }
 
   void deliver(stream_end& to, const bytes& frame) {

@@ -26,7 +26,7 @@ std::map<std::size_t, std::size_t> run_links_at_random(linked_pair& pair, detail
     auto* const link = pair.links.empty() ? nullptr : &pair.links[random.below(pair.links.size())];
     const std::uint64_t kind = random.below(2000);
     if (kind < 500) {
-      pair.send(stream, side, random.chance(1, 4) ? random.below(2 * link_core::frame_size_max) : 0);
+      pair.send(stream, side, random.chance(1, 4) ? random.below(link_core::frame_size_max + 300) : 0);
     } else if (kind < 1500) {
       pair.run(stream, side, random.chance(1, 2));
     } else if (kind < 1650) {
@@ -39,7 +39,7 @@ std::map<std::size_t, std::size_t> run_links_at_random(linked_pair& pair, detail
       if (closed.emplace(index, side).second) pair.close(stream, side);
       pair.open(side);
     } else if (has_faults && kind < 1998) {
-      pair.pass(std::chrono::milliseconds{random.below(2500)});
+      pair.pass(std::chrono::milliseconds{random.below(kind < 1995 ? 60 : 5000)});
     } else if (has_faults && link != nullptr) {
       link->is_silent = !link->is_silent;
       if (kind == 1999) linked_pair::reset(*link);
@@ -50,28 +50,29 @@ std::map<std::size_t, std::size_t> run_links_at_random(linked_pair& pair, detail
 
 }  // namespace
 
-TEST_CASE("streams on shared links keep their order under faults, and lose frames only with a link", "[net][link]") {
+TEST_CASE("streams on shared links deliver each frame once and in order, whatever happens to the links",
+          "[net][link]") {
   std::uint64_t shared = 0;
   for (std::uint64_t seed = 0; seed < 40; ++seed) {
     CAPTURE(seed);
     detail::random random{seed};
-    const bool has_faults = seed % 2 == 1;
+    const bool has_faults = seed % 4 != 0;
     linked_pair pair;
     for (std::size_t i = 0; i < 3; ++i) pair.open(i % 2);
     const auto closed = run_links_at_random(pair, random, has_faults);
-    for (auto& each : pair.links) each.is_silent = false;
     for (auto& each : pair.streams) each[0].is_stalled = each[1].is_stalled = false;
+    pair.settle();
+    pair.pass(link_set::answer_timeout);
     pair.settle();
 
     REQUIRE(pair.out_of_order == 0);
     for (std::size_t i = 0; i < pair.streams.size(); ++i) {
       const auto& ends = pair.streams[i];
       REQUIRE(ends[0].has_ended == ends[1].has_ended);
-      if (!has_faults) REQUIRE(ends[0].has_ended == closed.contains(i));
+      REQUIRE(ends[0].has_ended == closed.contains(i));
       for (const std::size_t side : {0U, 1U}) {
         shared += ends[side].shared;
-        if (!ends[side].has_ended || (!has_faults && closed.at(i) == side))
-          REQUIRE(ends[1 - side].received == ends[side].sent);
+        if (!ends[side].has_ended || closed.at(i) == side) REQUIRE(ends[1 - side].received == ends[side].sent);
       }
     }
   }
@@ -114,20 +115,33 @@ TEST_CASE("little data waits on a slow shared link", "[net][link]") {
   CHECK(shared <= link_core::link_bytes_max / 1024);
 }
 
-TEST_CASE("a new stream works beside a silent link, which is then replaced", "[net][link]") {
+TEST_CASE("a silent link delays frames only briefly, and is then replaced", "[net][link]") {
   linked_pair pair = pair_with_channels(2);
   for (auto& each : pair.links) each.is_silent = true;
-  const auto& fresh = pair.open(0);
+  auto& stream = pair.streams[0];
+  pair.talk(2);
+  CHECK(stream[1].received == stream[0].sent - 2);
+  pair.pass(link_core::stall_timeout);
+  pair.settle();
+  CHECK(stream[1].received == stream[0].sent);
   pair.talk();
-  CHECK(fresh[1].received == fresh[0].sent);
+  CHECK(stream[0].shared == 2);
 
   pair.pass(link_set::answer_timeout);
   pair.settle();
-  CHECK(pair.streams[0][0].has_ended);
   pair.pass(link_set::dial_pause_min);
   pair.talk();
-  CHECK(fresh[0].shared > 0);
-  CHECK_FALSE(fresh[0].has_ended);
+  CHECK(stream[0].shared > 2);
+  CHECK(stream[1].received == stream[0].sent);
+}
+
+TEST_CASE("a link whose last frames get no answer stays in use", "[net][link]") {
+  linked_pair pair = pair_with_channels(2);
+  pair.pass(link_core::confirm_delay_max);
+  pair.settle();
+  pair.pass(link_set::answer_timeout);
+  pair.talk(1);
+  CHECK(pair.streams[0][1].shared == 1);
 }
 
 TEST_CASE("a peer of an older release gets plain streams, and shares after its upgrade", "[net][link]") {

@@ -291,6 +291,7 @@ void check_pure_names(const context& at) {
               "a pure file has bytes and time in, effects out");
   ban_headers(at, "pure", {"base/entropy.hpp"}, "a pure file receives a seeded random stream");
   for (const inclusion& used : at.text.inclusions) {
+    if (at.path().starts_with("src/net/") && is_pure("src/" + used.header)) continue;
     // The guards of net are interfaces of pure cores.
     if (room_of(used.header) == "net" && !used.header.ends_with("_guard.hpp"))
       at.report(used.line, "pure", "includes " + used.header + ": a pure file knows no net");

@@ -34,7 +34,6 @@ std::optional<channel_id> link_set::open(const connection& stream, time_point no
   if (oldest == links_.end()) return std::nullopt;
   const auto number = oldest->second.core.open();
   if (!number) return std::nullopt;
-  if (!oldest->second.gives_up_at) oldest->second.gives_up_at = now + answer_timeout;
   needs_flush_ = true;
   return channel_id{oldest->first, *number};
 }
@@ -89,7 +88,7 @@ void link_set::receive(const connection& from, const bytes& frame, time_point no
   const auto found = links_.find(from.number);
   if (found == links_.end() || found->second.core.has_ended()) return;
   entry& own = found->second;
-  if (!(own.peer ? own.core.receive(frame, changed_numbers_) : take_greeting(own, frame))) {
+  if (!(own.peer ? own.core.receive(frame, now, changed_numbers_) : take_greeting(own, frame))) {
     out.close(from.number);
     return end(from.number);
   }
@@ -98,21 +97,24 @@ void link_set::receive(const connection& from, const bytes& frame, time_point no
   needs_flush_ |= own.core.has_batch();
 }
 
-void link_set::flush(network_effects& out) {
+void link_set::flush(time_point now, network_effects& out) {
   needs_flush_ = false;
   for (const connection& each : std::exchange(to_dial_, {})) out.open(each.number, each.peer);
   for (auto& [number, each] : links_) {
     if (!each.core.has_batch()) continue;
-    each.core.take_batch(scratch_);
+    each.core.take_batch(scratch_, now);
+    if (!each.gives_up_at && each.core.awaits_answer()) each.gives_up_at = now + answer_timeout;
     out.send(connection::stream(number), scratch_);
   }
 }
 
 void link_set::expire(time_point now, network_effects& out) {
-  for (const auto& [number, each] : links_) {
+  for (auto& [number, each] : links_) {
     if (each.gives_up_at && *each.gives_up_at <= now) give_up(number, now, out);
+    each.core.expire(now, changed_numbers_);
+    note_changes(number);
   }
-  if (now < keeps_alive_at_) return;
+  if (now < keeps_alive_at_) return flush(now, out);
   keeps_alive_at_ = now + keep_alive_interval;
   std::erase_if(links_,
                 [](const auto& each) { return each.second.core.has_ended() && each.second.core.channels() == 0; });
@@ -122,10 +124,10 @@ void link_set::expire(time_point now, network_effects& out) {
   for (auto& [number, each] : links_) {
     if (each.peer) each.core.keep_alive();
   }
-  flush(out);
+  flush(now, out);
 }
 
-/// The peer answers on a stream, but not on this link. If the path loses large packets, the next link would fail, too.
+/// Ends all links to this peer. If the path loses large packets, the next link would fail, too.
 void link_set::give_up(std::uint64_t number, time_point now, network_effects& out) {
   const std::optional<std::uint64_t> peer = links_.at(number).peer;
   const auto is_affected = [&](std::uint64_t other) {
@@ -147,7 +149,8 @@ void link_set::give_up(std::uint64_t number, time_point now, network_effects& ou
 std::optional<time_point> link_set::next_deadline() const {
   if (links_.empty()) return std::nullopt;
   std::optional<time_point> next = keeps_alive_at_;
-  for (const auto& [number, each] : links_) next = detail::earlier_of(next, each.gives_up_at);
+  for (const auto& [number, each] : links_)
+    next = detail::earlier_of(next, each.gives_up_at, each.core.next_deadline());
   return next;
 }
 

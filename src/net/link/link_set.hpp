@@ -34,7 +34,7 @@ struct channel_offer {
 /// A node dials each address, to learn who listens there. So two nodes may have two links. Both use the older one.
 class link_set {
 public:
-  /// Time for the answer to a greeting or to a new channel.
+  /// Time for the answer to a greeting, a new channel or a frame.
   static constexpr duration answer_timeout = std::chrono::seconds{2};
   /// Time between two attempts to dial an address. It doubles whenever a link is given up.
   static constexpr duration dial_pause_min = std::chrono::seconds{5};
@@ -65,7 +65,7 @@ public:
   void link(const connection& which, link_state state, time_point now, network_effects& out);
   void receive(const connection& from, const bytes& frame, time_point now, network_effects& out);
   [[nodiscard]] bool needs_flush() const noexcept { return needs_flush_; }
-  void flush(network_effects& out);
+  void flush(time_point now, network_effects& out);
   void expire(time_point now, network_effects& out);
   [[nodiscard]] std::optional<time_point> next_deadline() const;
   /// Ends all links, whose connections are closed.

@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 void chains_year::next_event(detail::random random) {
   random_ = random.fork("shared link");
-  if (random_.chance(1, 6)) reset_shared_link();
+  if (random_.chance(1, 6)) reset_streams();
   random_ = random;
   const std::uint64_t kind = random_.below(16);
   if (kind >= 9) return of_nodes_.next_event(random_.fork("nodes"));
@@ -78,7 +78,7 @@ void chains_year::pause() {
 }
 
 /// For a moment, every stream of the data chains between two nodes breaks when it sends.
-void chains_year::reset_shared_link() {
+void chains_year::reset_streams() {
   const machine& one = any_machine();
   const machine& other = any_machine();
   if (!options_.has(fault_family::reset) || &one == &other) return;

@@ -27,7 +27,7 @@ private:
   void lose_node();
   void pause();
   void cut_off_table();
-  void reset_shared_link();
+  void reset_streams();
   void wait_up_to(duration longest);
   [[nodiscard]] machine& any_machine();
 

@@ -1,9 +1,10 @@
 #include "net/link/io/channel_stream.hpp"
 
-#include <asio/error.hpp>
 #include <exception>
 #include <new>
 #include <utility>
+
+#include "artillery/error.hpp"
 
 namespace artillery::net {
 
@@ -13,6 +14,7 @@ channel_stream::channel_stream(std::shared_ptr<framed_stream> own, std::uint64_t
     : own_{std::move(own)},
       links_{std::move(links)},
       mailbox_{std::move(here)},
+      strand_{mailbox_->executor()},
       core_{own_->identity(), received},
       told_{&told},
       counters_{counters},
@@ -24,10 +26,10 @@ channel_stream::channel_stream(std::shared_ptr<framed_stream> own, std::uint64_t
 // --- sending ---
 
 bool channel_stream::send(bytes_view header, std::span<const bytes> body) {
-  if (!is_open() || has_own_ended_) return false;
+  if (!is_open()) return false;
   // Behind queued frames, this one needs no write of its own.
   if (core_.is_bound() && !own_->has_queue() && send_shared(header, body)) return true;
-  send_note(core_.send_own());
+  send_own(core_.send_own());
   return own_->send(header, body);
 }
 
@@ -43,10 +45,8 @@ bool channel_stream::send_shared(bytes_view header, std::span<const bytes> body)
   return true;
 }
 
-void channel_stream::send_note(const channel_core::note& text) {
-  if (text.empty()) return;
-  own_->send({}, {});
-  own_->send(text, {});
+void channel_stream::send_own(const channel_core::own_frames& frames) {
+  for (const bytes& each : frames) own_->send({}, {&each, 1});
 }
 
 // --- receiving ---
@@ -74,7 +74,6 @@ std::function<void()> channel_stream::runner() {
 }
 
 void channel_stream::run() {
-  if (told_ != nullptr && is_closing_ && has_own_ended_) end(asio::error::eof);
   if (!is_open()) return;
   frames_begin();
   try {
@@ -88,20 +87,20 @@ void channel_stream::run() {
 
 void channel_stream::update() {
   const std::optional<channel_id> before = core_.channel();
-  channel_core::note offer;
+  channel_core::own_frames frames;
   {
     const shared_links::access locked{*links_};
-    offer = core_.update(locked.set(), before ? time_point{} : clock::now());  // only a new channel needs the time
+    frames = core_.update(locked.set(), before ? time_point{} : clock::now());  // only a new channel needs the time
     const std::optional<channel_id>& after = core_.channel();
-    if (before && !after) locked.forget(*before);
-    if (after && !before) locked.watch(*after, {mailbox_, runner()});
+    if (before && before != after) locked.forget(*before);
+    if (after && before != after) locked.watch(*after, {mailbox_, runner()});
     locked.wake();
   }
-  send_note(offer);
+  send_own(frames);
 }
 
 bool channel_stream::is_paused() const noexcept {
-  return !has_own_ended_ && (is_held_ || (own_->is_congested() && !reads_congested_));
+  return is_held_ || (own_->is_congested() && !reads_congested_);
 }
 
 void channel_stream::take_shared() {
@@ -114,17 +113,22 @@ void channel_stream::take_shared() {
     told_->stream_frame(*this, *frame);
   }
   if (!is_open()) return;
-  if (core_.has_ended()) return end(std::make_error_code(std::errc::connection_reset));
+  if (core_.is_malformed()) return end(errc::malformed);
   own_->hold(is_held_ || core_.holds_own());
   // A short congestion ends without a report.
-  if (core_.is_bound() && is_paused() && !is_held_ && !is_congestion_told_) mailbox_->post(runner());
+  if (core_.has_shared_frames() && is_paused() && !is_held_ && !is_congestion_told_) mailbox_->post(runner());
 }
 
 void channel_stream::stream_state(stream& /*which*/, link_state state) {
+  if (told_ == nullptr) return;
   is_congestion_told_ = state == link_state::congested;
-  if (!is_congestion_told_ && core_.is_bound()) mailbox_->post(runner());
+  if (!is_congestion_told_ && core_.has_shared_frames()) mailbox_->post(runner());
   const auto self = shared_from_this();
   told_->stream_state(*this, state);
+}
+
+void channel_stream::stream_progress(stream& /*which*/, transfer what) {
+  if (told_ != nullptr) told_->stream_progress(*this, what);
 }
 
 void channel_stream::hold(bool is_held) {
@@ -139,43 +143,42 @@ void channel_stream::read_while_congested() {
 
 // --- the end ---
 
-void channel_stream::stream_ended(stream& /*which*/, std::error_code why) {
-  if (!core_.is_bound() || why != asio::error::eof) return end(why);
-  has_own_ended_ = true;
-  core_.own_closed();
-  mailbox_->post(runner());
-}
-
 void channel_stream::close() {
   if (!is_open()) return;
   is_closing_ = true;
-  release();
-  has_own_ended_ ? mailbox_->post(runner()) : own_->close();
+  send_own(release());
+  own_->close();
 }
 
-void channel_stream::release() {
+channel_core::own_frames channel_stream::release() {
   const std::optional<channel_id> channel = core_.channel();
-  if (!channel) return;
+  if (!channel) return {};
   const shared_links::access locked{*links_};
   locked.forget(*channel);
-  core_.release(locked.set());
+  channel_core::own_frames last = core_.release(locked.set());
   locked.wake();
+  return last;
 }
 
 void channel_stream::end(std::error_code why) {
+  if (told_ == nullptr) return;
   const auto self = shared_from_this();
-  stream::listener* const told = told_;
+  stream::listener& told = *told_;
   abort();
-  if (told != nullptr) told->stream_ended(*this, why);
+  told.stream_ended(*this, why);
 }
 
 void channel_stream::abort() noexcept {
   if (std::exchange(told_, nullptr) == nullptr) return;
-  own_->abort();
   try {
-    release();
-  } catch (const std::exception&) {  // NOLINT(bugprone-empty-catch): without memory, the peer's time limits end it
+    // A plain stream would have written these frames already. Outside the strand, the execution context is ending.
+    if (const channel_core::own_frames last = release(); !last.empty() && strand_.running_in_this_thread()) {
+      send_own(last);
+      own_->flush();
+    }
+  } catch (const std::exception&) {  // NOLINT(bugprone-empty-catch): without memory, the last frames are lost
   }
+  own_->abort();
 }
 
 }  // namespace artillery::net

@@ -35,25 +35,26 @@ private:
   void frames_end(stream& from) override;
   void stream_frame(stream& from, const bytes& frame) override;
   void stream_state(stream& which, link_state state) override;
-  void stream_progress(stream& /*which*/, transfer what) override { told_->stream_progress(*this, what); }
+  void stream_progress(stream& which, transfer what) override;
   void stream_refused(stream& /*which*/, std::error_code why) override { told_->stream_refused(*this, why); }
-  void stream_ended(stream& which, std::error_code why) override;
-  bool will_flush(stream& /*which*/) override { return told_->will_flush(*this); }
+  void stream_ended(stream& /*which*/, std::error_code why) override { end(why); }
+  bool will_flush(stream& /*which*/) override { return told_ == nullptr || told_->will_flush(*this); }
 
   [[nodiscard]] bool is_open() const noexcept { return told_ != nullptr && !is_closing_; }
   [[nodiscard]] bool is_paused() const noexcept;
   [[nodiscard]] bool send_shared(bytes_view header, std::span<const bytes> body);
-  void send_note(const channel_core::note& text);
+  void send_own(const channel_core::own_frames& frames);
   [[nodiscard]] std::function<void()> runner();
   void run();
   void update();
   void take_shared();
-  void release();
+  [[nodiscard]] channel_core::own_frames release();
   void end(std::error_code why);
 
   const std::shared_ptr<framed_stream> own_;
   const std::shared_ptr<shared_links> links_;
   const std::shared_ptr<mailbox> mailbox_;
+  const strand strand_;
   channel_core core_;
   stream::listener* told_;  // null after the end
   stream_counters& counters_;
@@ -63,7 +64,6 @@ private:
   bool reads_congested_;
   bool is_congestion_told_ = false;
   bool is_closing_ = false;
-  bool has_own_ended_ = false;
 };
 
 }  // namespace artillery::net

@@ -32,7 +32,7 @@ link_driver::link_driver(const asio::any_io_executor& executor, driver_options o
 
 /// The system calls follow when the set is unlocked.
 void link_driver::flush() {
-  send_at_once([this] { input([this](time_point /*now*/) { shared_links::access{*links_}.flush(out_); }); });
+  send_at_once([this] { input([this](time_point now) { shared_links::access{*links_}.flush(now, out_); }); });
 }
 
 void link_driver::on_stop(std::error_code /*why*/) {

@@ -14,9 +14,9 @@ void shared_links::access::wake() const {
   owner_.is_flush_posted_ = true;
 }
 
-void shared_links::access::flush(network_effects& out) const {
+void shared_links::access::flush(time_point now, network_effects& out) const {
   owner_.is_flush_posted_ = false;
-  set().flush(out);
+  set().flush(now, out);
 }
 
 }  // namespace artillery::net

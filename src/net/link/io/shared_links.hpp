@@ -31,7 +31,7 @@ public:
     void forget(const channel_id& channel) const { owner_.streams_.erase(channel); }
     /// Wakes the streams whose channels have changed, and the driver if it must flush.
     void wake() const;
-    void flush(network_effects& out) const;
+    void flush(time_point now, network_effects& out) const;
 
   private:
     shared_links& owner_;
