@@ -313,7 +313,7 @@ void core::handle_append(const connection& from, const frame_header& header, con
   if (feeds_me && !ledger_.is_whole())
     return act_on(catch_up_.on_records(*records, ledger_, persistence_, step), from, step);
   if (feeds_me) catch_up_.follow_tail(persistence_, step);
-  if (!records->empty()) pipeline_.demand().note_records(records->back().seq, header.flags);
+  if (!records->empty()) pipeline_.note_records(records->back().seq, header.flags);
   std::size_t prefetched = 0;
   for (std::size_t i = 0; i < records->size(); ++i) {
     if (i == prefetched && step.direct != nullptr) prefetched += step.direct->prefetch(std::span{*records}.subspan(i));

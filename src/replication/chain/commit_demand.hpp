@@ -41,7 +41,7 @@ public:
     if (gathers || lacks_room || step.now < has_waiter_until_)
       return step.place.is_head() ? flag_notice_suffices : std::uint8_t{0};
     delayable_ = last;
-    return is_awaited_after(sent) ? flag_notice_suffices : flag_ack_may_wait;
+    return is_awaited_after(sent) ? flag_notice_suffices : std::uint8_t{flag_notice_suffices | flag_ack_may_wait};
   }
 
   /// Whether a replica above waits for the commit of a record after `seq`.

@@ -156,7 +156,7 @@ std::size_t pipeline::records_at_once() const noexcept {
 /// The tail delays for all replicas. The head's successor delays what the head has already got from the tail.
 bool pipeline::holds_ack_back(std::uint64_t commit, bool has_opened, const replica_step& step) noexcept {
   if (!step.place.is_tail() && step.place.position() != 1) return false;
-  const bool head_needs_it = (step.place.is_tail() ? answerable_ : head_told_) < commit;
+  const bool head_needs_it = step.place.is_tail() ? answerable_ < commit : head_told_ < commit || !notice_suffices_;
   return pacing_.waits(has_opened || head_needs_it || demand_.is_ack_awaited_after(acked_), step.now);
 }
 

@@ -30,6 +30,11 @@ public:
   void resume(const welcome& peer, const ledger& data, const replica_step& step);
   /// Whether the successor will never take the next record.
   [[nodiscard]] bool is_refused() const noexcept { return refusal_.times >= refusal::times_max; }
+  /// The records up to `last` have arrived from the predecessor, in a frame with these flags.
+  void note_records(std::uint64_t last, std::uint8_t flags) noexcept {
+    demand_.note_records(last, flags);
+    notice_suffices_ = (flags & flag_notice_suffices) != 0;
+  }
   void send_records(const ledger& data, const link_table& links, const replica_step& step);
   void send_durable(std::uint64_t durable, const link_table& links, const replica_step& step);
   /// Newest record sent to the successor.
@@ -79,6 +84,7 @@ private:
   std::uint64_t sent_durable_ = 0;  // last value sent to the successor over this stream
   refusal refusal_;
   bool fenced_ = false;
+  bool notice_suffices_ = false;  // a head of release 0.3 or earlier commits only at the acknowledgement
 
   std::uint64_t acked_ = 0;   // watermark last sent to the predecessor
   bool sent_opened_ = false;  // `tail_opened` of the last acknowledgement

@@ -54,7 +54,7 @@ enum class frame_kind : std::uint8_t {
 inline constexpr std::uint8_t frame_kind_max = 26;
 /// A flag of an append: no replica above waits for the commit of these records. Older releases ignore it.
 inline constexpr std::uint8_t flag_ack_may_wait = 1;
-/// A flag of an append: only the head waits for these commits, and it commits at the tail's `committed`.
+/// A flag of an append: at most the head waits for these commits, and it commits at the tail's `committed`.
 inline constexpr std::uint8_t flag_notice_suffices = 2;
 
 /// The newest version of these frames. Version 1 has no frames of kind `settings`. A peer that speaks only version 1
