@@ -1217,8 +1217,9 @@ void core::welcomed(outgoing_link& link, const certified_peer& by, const bytes& 
     return;
   }
   if (&link == &links_.successor()) return reconcile(*peer, step);
-  // A tail that lacks committed records has lost its copy, and knows no watermark.
-  if (!place_.wants_feed() && peer->last.seq < log().committed().seq) {
+  // A tail that lacks committed records has lost its copy, and knows no watermark. Commits since the hello do not
+  // count: their acknowledgements take another stream, and may have overtaken the welcome.
+  if (!place_.wants_feed() && peer->last.seq < commit_at_hello_) {
     if (place_.follows_views()) detector_.health().note_failed(peer->from.node);
     return drop_opened(link, step);
   }
@@ -1300,7 +1301,9 @@ void core::link(const connection& which, link_state state, const step_context& g
   }
   const bool was_open = link->open();
   switch (state) {
-    case link_state::up: return links_.send_hello(*link, may_join(), step);
+    case link_state::up:
+      if (link == &links_.to_tail()) commit_at_hello_ = log().committed().seq;
+      return links_.send_hello(*link, may_join(), step);
     case link_state::down:
       forget_opened(*link, step);
       link->lost(step.now, random_);
@@ -1526,6 +1529,7 @@ std::uint64_t core::hash(time_point now, detail::state_hash into) const {
   ledger_.hash(into, now, scope);
   links_.hash(into, now, place_, has_tail_link());
   pipeline_.hash(into, now, ledger_, scope);
+  if (links_.to_tail().state() == outgoing_link::phase::greeting) into.add(commit_at_hello_);
   writes_.hash(into);
   answers_.hash(into);
   reads_.hash(into, now, scope);

@@ -408,10 +408,11 @@ private:
   chain_restart restart_;
 
   copy_id next_copy_ = 1;
-  held_frames untaken_;          // frames that the store could not take yet, in order
-  bool is_again_ = false;        // one of them is being processed again
-  frame scratch_;                // no state: reused memory for the frame being encoded
-  std::vector<record> arrived_;  // likewise, for decoded records
+  held_frames untaken_;                // frames that the store could not take yet, in order
+  bool is_again_ = false;              // one of them is being processed again
+  std::uint64_t commit_at_hello_ = 0;  // on the link to the tail
+  frame scratch_;                      // no state: reused memory for the frame being encoded
+  std::vector<record> arrived_;        // likewise, for decoded records
 };
 
 }  // namespace artillery::replication

@@ -6,6 +6,7 @@
 #include "catch.hpp"
 #include "replication/model/query.hpp"
 #include "replication/simulated_chain.hpp"
+#include "replication/simulated_healing_chain.hpp"
 
 using namespace artillery;
 using namespace artillery::replication;
@@ -160,4 +161,16 @@ TEST_CASE("the delay of acknowledgements has limits", "[replication][tail]") {
   CHECK(config.validate().empty());
   config.ack_delay_max = GENERATE(as<duration>{}, -1ms, 1001ms);
   CHECK(config.validate().starts_with("ack_delay_max is"));
+}
+
+TEST_CASE("the head keeps a tail whose welcome arrives after later commits", "[replication][tail]") {
+  simulated_healing_chain chain{4};
+  chain.put("k", "before");
+  sim::link_faults slow;
+  slow.delay_min = 10ms;
+  chain.world.set_faults(chain.host(3), chain.host(0), slow);
+  REQUIRE_FALSE(chain.change(0, view_change::remove(simulated_healing_chain::node(1)), 1s));
+  const std::uint64_t epoch = chain.newest().epoch;
+  for (int i = 0; i < 50; ++i) chain.put("k", "meanwhile");
+  CHECK(chain.newest().epoch == epoch);
 }
