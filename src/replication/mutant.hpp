@@ -198,6 +198,7 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::takes_foreign_position:
     case mutation::trims_by_earlier_view:
     case mutation::trusts_what_it_read:
+    case mutation::upkeep_misses_usage:
     case mutation::uses_full_lease:
     case mutation::expiring_lock_is_granted:
     case mutation::own_lock_counts_as_busy:

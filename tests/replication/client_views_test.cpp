@@ -376,7 +376,7 @@ TEST_CASE("the second attempt of a read avoids the replica of the first", "[repl
   again.stream = peers.head()->link.number();
   read_router router;
   for (int i = 0; i < 20; ++i) {
-    const client_peer* const to = router.choose(again, peers, jitter);
+    const client_peer* const to = router.choose(again, peers, jitter, time_point{});
     CHECK((to != nullptr && to != peers.head()));
   }
 }

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/assert.hpp"
 #include "catch.hpp"
 #include "replication/chain_on_disks.hpp"
 #include "replication/steady_chain.hpp"
@@ -148,6 +149,13 @@ TEST_CASE("a full replica stays out while the disks of the others fill up", "[mu
     has_returned = chain.world.run_until([&] { return chain.order().size() == 3; }, 2s);
   }
   CHECK(has_returned == (mistake != mutation::none));
+}
+
+TEST_CASE("the simulator detects a flush that overlooks a filling disk", "[mutants]") {
+  filling_chain chain{3, {100, 100, 100}};
+  const planting planted{mutation::upkeep_misses_usage};
+  for (int i = 0; i < 40; ++i) chain.begin_put(std::to_string(i), std::string(1000, 'x'));
+  CHECK_THROWS_AS(chain.world.run_for(1s), detail::broken_invariant);
 }
 
 }  // namespace artillery::eviction_scenarios

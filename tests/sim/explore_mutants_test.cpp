@@ -51,6 +51,7 @@ sim::chain_scope scope_for(mutation mistake) {
       scope.replicas = 3;
       scope.reads = 0;
       break;
+    case mutation::notice_beyond_commit: return {.replicas = 3, .writes = {put("a"), put("b"), put("c")}};
     case mutation::drops_version_early: scope.writes = {put("a"), put("b")}; break;
     case mutation::joins_sent_query: scope.reads = 3; break;
     default: break;
@@ -73,7 +74,7 @@ TEST_CASE("exploring a small chain detects each mutant with a short trace", "[si
                mutation::commit_in_the_middle, mutation::joins_sent_query, mutation::skips_dirty_check,
                mutation::answers_clean_when_dirty, mutation::answers_newest_after_query, mutation::dedup_off,
                mutation::dedup_committed_only, mutation::failed_condition_answered_early, mutation::cas_on_stale_state,
-               mutation::drops_version_early);
+               mutation::drops_version_early, mutation::notice_beyond_commit);
   const sim::explore_report report = report_of(mistake);
   INFO(replication::mutation_names[static_cast<std::size_t>(mistake)]);
   REQUIRE(report.found);

@@ -61,6 +61,11 @@ void add_chains(std::vector<explore_scope>& all) {
                          false, {.replicas = 2, .writes = one, .reads = 1, .budget = {.cuts = 1, .hastened = 1}}));
   all.push_back(scope_of("chain-2-cuts", "2 replicas, 1 write, 1 read, 2 streams break", false,
                          {.replicas = 2, .writes = one, .reads = 1, .budget = {.cuts = 2}}));
+  // The tail answers the first write, and sends the head a notice for the second.
+  all.push_back(scope_of("chain-3-notice", "3 replicas, 2 writes, 2 reads, nothing breaks", false,
+                         {.replicas = 3, .writes = two, .reads = 2}));
+  all.push_back(scope_of("chain-3-notice-cut", "3 replicas, 2 writes, 1 stream breaks", false,
+                         {.replicas = 3, .writes = two, .budget = {.cuts = 1}}));
   all.push_back(scope_of("chain-3-read-cut", "3 replicas, 1 write, 2 reads, 1 stream breaks", false,
                          {.replicas = 3, .writes = one, .reads = 2, .budget = {.cuts = 1}}));
   all.push_back(scope_of(
