@@ -53,10 +53,13 @@ TEST_CASE("reads continue at the other replicas while one replica is down", "[re
   for (int i = 0; i < 20; ++i) CHECK(chain.read("k").value() == "1");
 }
 
-TEST_CASE("a client spreads its reads over all replicas of the chain", "[replication][client]") {
+TEST_CASE("over time, a client reads at all replicas of the chain", "[replication][client]") {
   simulated_chain chain{3};
   chain.put("k", "1");
-  for (int i = 0; i < 60; ++i) CHECK_FALSE(chain.read("k").error);
+  for (int i = 0; i < 60; ++i) {
+    CHECK_FALSE(chain.read("k").error);
+    chain.run(replica_affinity::term);
+  }
   for (std::size_t i = 0; i < 3; ++i) CHECK(chain.replica(i).core().counters().local_reads > 5);
 }
 

@@ -131,6 +131,16 @@ TEST_CASE("a client returns to one replica when that is fast enough again", "[re
   CHECK(std::ranges::count(client.run(16, 500ms), 0) == 2);
 }
 
+TEST_CASE("one pause during a trial does not confine a high load to one replica", "[replication][client]") {
+  routed_reads client;
+  client.servers.fill({.service = 500us, .round_trip = 100us});
+  client.run(12, 1s);
+  client.run(12, 40ms);
+  for (routed_reads::server& each : client.servers) each.busy_until = client.now + 200ms;
+  client.run(12, 1ms);
+  CHECK(std::ranges::min(client.run(12, 500ms)) > 900);
+}
+
 TEST_CASE("a burst of reads overflows to the other replicas at once", "[replication][client]") {
   routed_reads client;
   routed_reads::counts sent{};

@@ -26,6 +26,7 @@ const std::vector<exemption>& exemptions() {
       {"polite", "src/replication/machines/io/log_threads.*",
        "a user's state machine and its files may block for minutes; the replica goes on meanwhile"},
       {"polite", "src/net/strand.cpp", "compares the ids of threads, and starts none"},
+      {"polite", "src/net/file/linux_file_reuse.cpp", "selects a signal that is ignored by default, and handles none"},
       {"polite", "src/net/serial_worker.*",
        "a disk or a user's state machine may block; the protocols continue meanwhile"},
       {"polite", "src/net/detached_calls.*",

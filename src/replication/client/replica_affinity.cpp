@@ -72,8 +72,8 @@ client_peer& replica_affinity::find_home(std::span<client_peer* const> usable, s
     if (const auto latency = recent_latency(*each, now)) best = std::min(best.value_or(*latency), *latency);
   }
   const auto is_fast = [&](const client_peer* each) { return !is_much_slower(recent_latency(*each, now), best); };
-  // During the trials, this client's own queue may slow the home.
-  if (home != nullptr && (is_fast(home) || (now < spreading_.ends_at && queued_reads(*home) != 0))) return *home;
+  // During the trials, this client's own queue may slow the home. Moving then would hide that.
+  if (home != nullptr && (is_fast(home) || now < spreading_.ends_at)) return *home;
   // A replica without a measurement is better than one that has failed.
   const auto rank = [&](const client_peer* each) {
     return std::pair{!is_fast(each), recent_latency(*each, now) >= term};
@@ -94,7 +94,9 @@ client_peer& replica_affinity::find_home(std::span<client_peer* const> usable, s
 bool replica_affinity::spreads(time_point now) const noexcept {
   if (now < spreading_.ends_at) return now >= staying_.ends_at;
   if (staying_.reads == 0 || staying_.mean() > trial_length / 4) return true;
-  return 5 * spreading_.mean() < 4 * staying_.mean();
+  // One pause during a trial must not confine a high load to one replica.
+  const duration spread = std::min(spreading_.mean(), spread_latency_.value_or(duration::max()));
+  return 5 * spread < 4 * staying_.mean();
 }
 
 void replica_affinity::on_answer(const client_request& read, client_peer& from, time_point now) noexcept {

@@ -144,9 +144,11 @@ simulated_modules::reply_handler node_process::reply_to(std::optional<detail::ti
 /// As in a real node, the own replica is asked first, whatever the core has decided about calls.
 void node_process::read(const bytes& key, time_point deadline, const answer_handler& done, chain_choice chain) {
   const auto ask_others = [this, key, deadline, done, chain] {
-    call([&](client_program& client, replication::request_id id, time_point now,
-             network_effects& out) { client.read(id, key, replication::strong, {}, {}, deadline, now, out); },
-         done, chain);
+    call(
+        [&](client_program& client, replication::request_id id, time_point now, network_effects& out) {
+          client.read(id, key, replication::strong, replication::routing::round_robin(), {}, deadline, now, out);
+        },
+        done, chain);
   };
   if (replica(chain) == nullptr) return ask_others();
   const auto answered = [ask_others, done](const call_answer& answer) {

@@ -22,6 +22,7 @@ void segment_recycler::review(const disk_usage& usage) noexcept {
 }
 
 bool segment_recycler::keep(const std::string& name) {
+  if (!is_supported_) return false;
   std::uint64_t size = 0;
   if (!is_wanted_ || !spare_.empty() || old_end_ != 0 || files_.size_of(name, size) || size == 0) return false;
   spare_ = name;
@@ -34,11 +35,13 @@ std::error_code segment_recycler::create(const segment_header& header, std::span
   if (header.begins != segment_begin::none) is_wanted_ = header.begins == segment_begin::copy && usage_.is_log_long();
   old_end_ = 0;  // the former segment is cut when it is closed
   if (has_spare()) {
-    if (!overwrite_spare(header, contents)) {
+    const std::error_code error = overwrite_spare(header, contents);
+    if (!error) {
       old_end_ = std::exchange(spare_size_, 0);
       spare_.clear();
       return {};
     }
+    is_supported_ = error != std::errc::not_supported && error != std::errc::invalid_argument;
     // A broken disk also fails the new file.
     give_up();
     remove_spare();

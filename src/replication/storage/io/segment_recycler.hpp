@@ -59,8 +59,9 @@ private:
   std::optional<time_point> counted_since_;  // start of the interval in which `growth_` is counted
   std::uint64_t growth_ = 0;
   bool is_wanted_ = false;
-  bool can_cut_ = true;  // false after an error, until the next measurement
-  std::string spare_;    // its name; empty: none
+  bool is_supported_ = true;  // by the file system
+  bool can_cut_ = true;       // false after an error, until the next measurement
+  std::string spare_;         // its name; empty: none
   std::uint64_t spare_size_ = 0;
   std::uint64_t end_ = 0;      // of the groups in the newest segment
   std::uint64_t old_end_ = 0;  // of the old contents there
