@@ -26,7 +26,7 @@ constexpr time_point time_of_test{1h};
 constexpr std::uint64_t first = 7;  // epoch
 
 member replica(std::uint8_t number) {
-  return {{{1, number}, 1}, endpoint::v4(10, 0, 0, number, 7000)};
+  return {{{1, number}, 2}, endpoint::v4(10, 0, 0, number, 7000)};
 }
 
 /// Records the core's requests to the authority, and its answers to reads.
@@ -56,6 +56,8 @@ class learner {
 public:
   learner() {
     core_.start(replica(3).at, at_);
+    follow(first - 1, {replica(1), replica(2)}, {});
+    core_.begin_anew(replica(3).id.incarnation, at_);  // a missed view may have listed its first incarnation
     follow(first, {replica(1), replica(2)}, {replica(3)});
     core_.link(out_.link, link_state::up, at_);
   }
@@ -122,7 +124,7 @@ private:
 
   static replica_config config() {
     replica_config own;
-    own.self = replica(3).id;
+    own.self = {replica(3).id.node, 1};
     return own;
   }
 
