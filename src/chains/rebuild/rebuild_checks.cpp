@@ -111,7 +111,9 @@ std::optional<rebuild_objection> objection_to_nodes(const census& found, const h
                                   name_nodes(found.silent, hosts) + ". Start or reconnect them, and try again"}};
   const std::uint64_t newest = found.newest_identity();
   if (newest == 0)
-    return {{errc::not_serving, "no running node was part of a cluster. Start the nodes that hold the data"}};
+    return {{errc::not_serving,
+             "no running node was part of a cluster. Start the nodes that hold the data. If all of them are lost, "
+             "start a new cluster with empty directories, or restore a backup"}};
   std::set<node_id> ours;
   std::set<node_id> foreign;
   for (const auto& [id, node] : found.nodes) (is_of_cluster(node.cluster, newest) ? ours : foreign).insert(id);

@@ -131,7 +131,11 @@ bool table_rebuild::stage() {
   if (!was_finished) follow_advice();  // perhaps only a machine that was away notices the loss
   if (!is_finished()) {
     if (was_finished) site_.cluster.checks().fail("M7: a returning node does not join the rebuilt table");
-    if (is_advised()) site_.cluster.checks().fail("M7: the advised rebuild fails: " + problem_);
+    // If the run has destroyed every directory of the cluster, the rebuild must refuse.
+    const bool is_all_lost =
+        site_.cluster.count_of("directories_lost") != 0 && problem_.starts_with("no running node was part") &&
+        std::ranges::all_of(site_.cluster.machines(), [](const machine& each) { return each.directory.cluster == 0; });
+    if (is_advised() && !is_all_lost) site_.cluster.checks().fail("M7: the advised rebuild fails: " + problem_);
     return false;
   }
   site_.world.run_for(6s);  // calls and reads of the lost table end
