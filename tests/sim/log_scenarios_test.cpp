@@ -412,4 +412,19 @@ TEST_CASE("a node without a machine is named, and blocks nobody", "[log][sim]") 
   scene.write_past_trim(0);
 }
 
+TEST_CASE("the checks find an append that was committed without its predecessor", "[log]") {
+  sim::world world{1};
+  sim::node_cluster cluster{world, std::vector<node_config>(1), detail::random{1}};
+  sim::log_checks& checks = cluster.checks_of_log();
+  const auto commit = [&](const sim::logs::position& previous, std::uint64_t number) {
+    const bytes packed = sim::logs::pack_entries(std::vector{bytes{std::to_string(number)}});
+    checks.on_batch(sim::logs::make_batch(previous, 1, {7, number}, packed).value(), 1);
+  };
+  checks.on_append({.origin = {7, 3}, .after = 2});
+  commit({7, 0, 0}, 1);
+  commit({7, 1, 1}, 3);
+  checks.finish();
+  CHECK_THAT(cluster.checks().violations().at(0), Catch::Contains("without its predecessor"));
+}
+
 }  // namespace artillery::log_scenarios
