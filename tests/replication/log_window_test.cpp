@@ -291,7 +291,9 @@ TEST_CASE("the plan, the query and the rows of the window keep their bytes", "[r
   chain_with_window chain{{.length = 1}};
   chain.append({"a", "b", "c"});
   const auto row = [&](std::string_view name) { return chain.read(std::string{reserved_prefix}.append(name), 0); };
-  CHECK(row("w") == "M\0\0\0\0\0\0\0\2\3\1\272\1\1\1\0\1M\0\0\0\0\0\0\0\1"sv);  // the bounds, then one origin
+  const auto of_format_1 = "M\0\0\0\0\0\0\0\2\3\1\272\1\1\1\0"sv;
+  CHECK(row("w") == std::string{of_format_1}.append("\1M\0\0\0\0\0\0\0\1"sv));
+  CHECK(decode_window_bounds(as_bytes(of_format_1)).value().last.index == 3);
   CHECK(row("e") == "\2\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0"sv);
   CHECK(row("b\0\0\0\0\0\0\0\1"sv).ends_with("\1a\1b\1c"));
 }
