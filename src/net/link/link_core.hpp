@@ -44,7 +44,7 @@ public:
   /// Likewise after a large frame, since each change of the path repeats the unconfirmed frames.
   static constexpr std::uint32_t declined_after_large = 16;
   static constexpr std::uint32_t trial_batches = 64;
-  static constexpr std::uint32_t trial_savings_min = trial_batches / 4;
+  static constexpr std::uint32_t trial_savings_min = trial_batches;
   /// Time for which a confirmation waits for a batch.
   static constexpr duration confirm_delay_max = std::chrono::milliseconds{10};
   /// Without a confirmation for this time and a round trip, the link is stalled. A question and its answer may both
