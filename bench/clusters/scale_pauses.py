@@ -16,6 +16,7 @@ from .site import Site, new_site
 NODES = 6
 ETCD_LEASE_MS = 3000
 UNDISTURBED_MS = 100  # a shorter gap between two writes counts as no pause
+BUSY_SECONDS = 5  # for which the root stays busy after the writes of the bootstrap
 
 
 def gaps_during(cluster: ManyChains, victim: str, event: Callable[[], object]) -> list[float]:
