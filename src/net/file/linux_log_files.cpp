@@ -29,6 +29,7 @@ constexpr const char* spare_name = "reserve-inode";
 /// of the file with each of them, which takes longer than the data. For larger writes, the zeroes would cost more.
 constexpr std::size_t prepared_size = std::size_t{256} << 10U;
 constexpr std::size_t small_write_max = std::size_t{32} << 10U;
+constexpr std::array<std::byte, 4096> zero_block{};
 
 /// A file of up to this size is freed at once.
 constexpr std::uint64_t small_file_max = std::uint64_t{512} << 10U;
@@ -77,6 +78,7 @@ private:
     file_ = -1;
     prepared_ = 0;
     written_ = 0;
+    old_from_.reset();
   }
   /// An error is ignored: the next removal frees an inode, and tries again.
   void keep_spare() const noexcept {
@@ -90,6 +92,7 @@ private:
     if (reserved() != 0) keep_spare();  // only now is the inode free
   }
   void prepare();
+  [[nodiscard]] std::error_code overwrite(std::uint64_t& offset, std::span<const bytes_view> pieces);
   [[nodiscard]] std::error_code copy(const std::string& name, int folder);
   [[nodiscard]] std::error_code fill_folder(std::span<const std::string> names, const std::string& folder,
                                             const folder_filler& add_more);
@@ -97,10 +100,11 @@ private:
   locked_directory directory_;
   const bool is_in_memory_ = is_in_memory(directory_.path());
   int file_ = -1;
-  std::uint64_t written_ = 0;         // end of the last write
-  std::uint64_t prepared_ = 0;        // end of the zeroes or old contents after it; 0: there were none yet
-  std::optional<open_file> removed_;  // has no name any more
-  std::uint64_t unfreed_ = 0;         // its size
+  std::uint64_t written_ = 0;              // end of the last write
+  std::uint64_t prepared_ = 0;             // end of the zeroes or old contents after it; 0: there were none yet
+  std::optional<std::uint64_t> old_from_;  // in a reused file: the first block that was not overwritten
+  std::optional<open_file> removed_;       // has no name any more
+  std::uint64_t unfreed_ = 0;              // its size
 };
 
 std::error_code linux_log_files::list(std::vector<file>& into) {
@@ -149,16 +153,30 @@ std::error_code linux_log_files::reuse(const std::string& name) {
   if (const auto error = check_reusable(directory_.handle(), name.c_str(), size)) return error;
   if (const auto error = use(name)) return error;
   prepared_ = size;
+  old_from_ = 0;
+  static_cast<void>(::posix_fadvise(file_, 0, 0, POSIX_FADV_DONTNEED));  // it may have large pages: see `prepare`
+  return {};
+}
+
+/// Like `write_at`, for a reused file. Fills the last block with zeroes, so that the system need not read it first.
+std::error_code linux_log_files::overwrite(std::uint64_t& offset, std::span<const bytes_view> pieces) {
+  std::uint64_t end = offset;
+  for (const bytes_view each : pieces) end += each.size();
+  const auto padding = static_cast<std::size_t>((zero_block.size() - end % zero_block.size()) % zero_block.size());
+  if (end <= old_from_ || end + padding > prepared_) return write_at(file_, offset, pieces);
+  std::vector<bytes_view> padded{pieces.begin(), pieces.end()};
+  if (padding != 0) padded.emplace_back(zero_block.data(), padding);
+  if (const auto error = write_at(file_, offset, padded)) return error;
+  old_from_ = std::exchange(offset, end);
   return {};
 }
 
 /// An error is ignored: without zeroes, writes only take longer.
 void linux_log_files::prepare() {
   // One large write would make one large page in the cache, all blocks of which each sync would then examine.
-  static constexpr std::array<std::byte, 4096> zeroes{};
   for (prepared_ = written_; prepared_ < written_ + prepared_size;) {
-    const auto size = static_cast<std::size_t>(zeroes.size() - prepared_ % zeroes.size());
-    const ssize_t count = ::pwrite(file_, zeroes.data(), size, static_cast<off_t>(prepared_));
+    const auto size = static_cast<std::size_t>(zero_block.size() - prepared_ % zero_block.size());
+    const ssize_t count = ::pwrite(file_, zero_block.data(), size, static_cast<off_t>(prepared_));
     if (count > 0) prepared_ += static_cast<std::uint64_t>(count);
     if (std::cmp_not_equal(count, size)) return;
   }
@@ -172,7 +190,7 @@ std::error_code linux_log_files::write(std::uint64_t offset, std::span<const byt
       static_cast<void>(::pwrite(file_, pieces.front().data(), part, static_cast<off_t>(offset)));
     });
   }
-  if (const auto error = write_at(file_, offset, pieces)) return error;
+  if (const auto error = old_from_ ? overwrite(offset, pieces) : write_at(file_, offset, pieces)) return error;
   written_ = offset;
   if (written_ > prepared_ && written_ - began <= small_write_max) prepare();
   return {};

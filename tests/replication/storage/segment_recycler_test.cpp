@@ -234,7 +234,7 @@ TEST_CASE("a segment that has another name or a reader is not overwritten", "[re
   CHECK_FALSE(std::filesystem::exists(scratch.file("chain/") + recycled_segment_name));
 }
 
-TEST_CASE("a recycled file gets no zeroes, and loses its old contents when it is closed", "[replication][storage]") {
+TEST_CASE("a recycled file keeps its size, and loses its old contents when it is closed", "[replication][storage]") {
   const support::scratch_directory scratch;
   std::unique_ptr<artillery::net::log_files> files;
   REQUIRE_FALSE(artillery::net::open_log_files(scratch.file("chain"), files));
@@ -250,4 +250,22 @@ TEST_CASE("a recycled file gets no zeroes, and loses its old contents when it is
   }
   files.reset();
   CHECK(std::filesystem::file_size(third) < 1500);
+}
+
+TEST_CASE("a write to a recycled file fills its last block, but never extends the file", "[replication][storage]") {
+  const support::scratch_directory scratch;
+  std::unique_ptr<artillery::net::log_files> files;
+  REQUIRE_FALSE(artillery::net::open_log_files(scratch.file("chain"), files));
+  std::ofstream{scratch.file("chain/old")} << std::string(10'000, 'o');
+  if (files->reuse("old")) return;  // this file system does not recycle
+  const auto after_writing = [&](std::uint64_t offset, std::size_t size) {
+    const std::vector<std::byte> data(size, std::byte{'n'});
+    const artillery::bytes_view piece{data};
+    REQUIRE_FALSE(files->write(offset, {&piece, 1}));
+    std::string all(std::filesystem::file_size(scratch.file("chain/old")), '?');
+    std::ifstream{scratch.file("chain/old")}.read(all.data(), std::ssize(all));
+    return all;
+  };
+  CHECK(after_writing(0, 96) == std::string(96, 'n') + std::string(4000, '\0') + std::string(5904, 'o'));
+  CHECK(after_writing(96, 8904) == std::string(9000, 'n') + std::string(1000, 'o'));
 }
