@@ -101,6 +101,7 @@ def move_rows(given: argparse.Namespace) -> Iterator[Row]:
 def idle_percent(build: str, given: argparse.Namespace) -> float:
     with new_site(given.dir) as site:
         pids = ManyChains(site, agent_builds(given)[build], 3, 12).pids()
+        time.sleep(BUSY_SECONDS)
         before = [shares.processor_seconds(node) for node in pids]
         time.sleep(given.seconds)
         most = max(shares.processor_seconds(node) - used for node, used in zip(pids, before))
