@@ -60,7 +60,10 @@ void test_chain(sim::trial& trial, replication::consistency level) {
     perform(1000, kind);
     trial.check(trial.run_until([&] { return has_answer; }, 5s), "no answer after the faults");
   }
-  const sim::linearizability found = sim::check_linearizable(history, text_cell{});
+  const std::uint64_t steps_max = level == replication::eventual ? 10'000 : sim::linearizability_steps_max;
+  const sim::linearizability found = sim::check_linearizable(history, text_cell{}, steps_max);
+  // Eventual reads must fail with a proven violation, so an undecided seed does not end the search for one.
+  if (level == replication::eventual && found.what == sim::linearizability::outcome::undecided) return;
   trial.check(static_cast<bool>(found), found.explanation);
 }
 
