@@ -98,9 +98,8 @@ class Site(Processes):
 
     def delay_syncs(self, name: str, seconds: int) -> None:
         """Uses strace, since programs in Go ignore LD_PRELOAD."""
-        calls = "fsync,fdatasync,io_submit"
-        strace = self.start("strace", "strace", "-f", "-tt", "-p", self[name].pid, "-e", f"trace={calls}",
-                            "-e", f"inject={calls}:delay_enter={seconds}s")
+        strace = self.start("strace", "strace", "-f", "-tt", "-p", self[name].pid, "-e", "trace=fsync,fdatasync",
+                            "-e", f"inject=fsync,fdatasync:delay_enter={seconds}s")
         strace.wait_until("strace is attached", lambda: "attached" in strace.output(), 5)
 
     def processor_seconds(self, name: str) -> float:

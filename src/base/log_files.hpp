@@ -45,11 +45,6 @@ public:
   /// After this has failed, do not call it again for the same file: it may succeed although the data is not on the
   /// disk.
   [[nodiscard]] virtual std::error_code sync() = 0;
-  /// The first part of `sync`, for a caller that syncs several files in one batch: returns the file's descriptor.
-  /// Returns nothing if `sync` is cheaper, or after it has set `error`. The caller may still use `sync` instead.
-  [[nodiscard]] virtual std::optional<int> begin_sync(std::error_code& /*error*/) { return std::nullopt; }
-  /// The last part of `sync`. Call it when the descriptor was synced without an error.
-  [[nodiscard]] virtual std::error_code finish_sync() { return {}; }
 
   /// A power failure may bring the file back.
   [[nodiscard]] virtual std::error_code remove(const std::string& name) = 0;

@@ -59,7 +59,6 @@ artillery_library(replication
     storage/io/backup_file.cpp storage/io/backup_reader.cpp storage/io/backup_restore.cpp storage/io/chain_disk.cpp
     storage/io/interrupted_copy.cpp storage/io/log_queue.cpp storage/io/log_reader.cpp storage/io/log_writer.cpp
     storage/io/live_log.cpp storage/io/saved_data.cpp storage/io/stored_log.cpp storage/io/log_space.cpp
-    storage/io/sync_rounds.cpp
     storage/io/segment_recycler.cpp
   LINKS base net)
 # This file uses the namespace `memory`, whose `record` would be ambiguous in the other files of a unity build.

@@ -21,8 +21,6 @@ const std::vector<exemption>& exemptions() {
        "it"},
       {"polite", "src/replication/storage/io/chain_disk.*",
        "a disk may take seconds to sync; the replica goes on meanwhile"},
-      {"polite", "src/replication/storage/io/sync_rounds.*", "syncs the logs of many replicas, with a watchdog"},
-      {"polite", "src/net/file/linux_sync_batch.cpp", "freeing an AIO context would block the event loop"},
       {"polite", "src/replication/machines/io/log_threads.*",
        "a user's state machine and its files may block for minutes; the replica goes on meanwhile"},
       {"polite", "src/net/strand.cpp", "compares the ids of threads, and starts none"},

@@ -133,7 +133,6 @@ void hosted_replicas::run(const action::start_replica& what, std::shared_ptr<rep
   port_->add(config.chain, own.replica);
   own.replica->set_detours(clients_.detours_of(chain));
   clients_.set_replica(chain, own.replica);
-  if (node_.store_objects) replication::embedding::share_syncs(*own.replica, port_->user_executor(), syncs_);
   ++running_;
   const auto closed = [this, chain](std::error_code why) { on_ended(chain, why); };
   replication::embedding::await_release(*own.replica, {on_strand_.even_if_stopped(closed), port_->user_executor()});

@@ -17,10 +17,6 @@
 #include "chains/io/strand_poster.hpp"
 #include "node/io/strand_handlers.hpp"
 
-namespace artillery::replication {
-class sync_rounds;
-}
-
 namespace artillery::chains {
 
 /// The replicas of a node with their port, stores and folders. Use it on the node's strand. It keeps references to the
@@ -86,7 +82,6 @@ private:
   std::map<std::size_t, entry> replicas_;
   std::map<std::size_t, action::erase_replica> erased_;  // until their folders are gone
   std::map<call_id, replica_seat::answer_handler> questions_;
-  std::shared_ptr<replication::sync_rounds> syncs_;  // from the first durable replica on
   call_id last_question_ = 0;
   std::size_t running_ = 0;
   std::optional<std::uint64_t> free_bytes_;

@@ -52,8 +52,6 @@ public:
   std::error_code write(std::uint64_t offset, std::span<const bytes_view> pieces) override;
   std::error_code cut(std::uint64_t size) override;
   std::error_code sync() override;
-  std::optional<int> begin_sync(std::error_code& error) override;
-  std::error_code finish_sync() override;
   std::error_code remove(const std::string& name) override;
   std::error_code set_aside(std::span<const std::string> names, const std::string& prefix,
                             std::string& folder) override;
@@ -98,7 +96,6 @@ private:
                                             const folder_filler& add_more);
 
   locked_directory directory_;
-  const bool is_in_memory_ = is_in_memory(directory_.path());
   int file_ = -1;
   std::uint64_t written_ = 0;              // end of the last write
   std::uint64_t prepared_ = 0;             // end of the zeroes or old contents after it; 0: there were none yet
@@ -207,16 +204,6 @@ std::error_code linux_log_files::cut(std::uint64_t size) {
 std::error_code linux_log_files::sync() {
   ARTILLERY_FAIL_POINT("log.sync", return last_file_error());
   if (const auto error = call_whole([this] { return ::fdatasync(file_); })) return error;
-  return finish_sync();
-}
-
-std::optional<int> linux_log_files::begin_sync(std::error_code& error) {
-  if (is_in_memory_) return std::nullopt;
-  ARTILLERY_FAIL_POINT("log.sync", error = last_file_error());
-  return error ? std::nullopt : std::optional{file_};
-}
-
-std::error_code linux_log_files::finish_sync() {
   // A file that was removed or replaced still takes writes, but no later process finds them.
 #ifdef STATX_NLINK
   // `fstat` also reads the file's times. Newer kernels then update them at the next write, which slows each sync.

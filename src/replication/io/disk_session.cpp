@@ -7,7 +7,6 @@
 #include "net/detached_calls.hpp"
 #include "net/file/durable_file.hpp"
 #include "replication/storage/io/saved_data.hpp"
-#include "replication/storage/io/sync_rounds.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -21,20 +20,6 @@ std::string seconds_of(duration time) {
   return std::to_string(std::chrono::duration_cast<std::chrono::seconds>(time).count()) + " s";
 }
 
-template <class... Arguments>
-void deliver_through(const std::shared_ptr<sync_rounds>& rounds, std::function<void(Arguments...)>& event) {
-  if (!event) return;
-  event = [rounds, direct = std::make_shared<std::function<void(Arguments...)>>(std::move(event))](
-              Arguments... values) { rounds->deliver([direct, values...] { (*direct)(values...); }); };
-}
-
-/// Lets a round wake the event loop once for all its logs. All events take this path, so that they stay in order.
-void deliver_through(const std::shared_ptr<sync_rounds>& rounds, chain_disk::events& on) {
-  auto& [synced, failed, full, free_again, saved_log, saved_records, measured] = on;
-  [&](auto&... each) { (deliver_through(rounds, each), ...); }(synced, failed, full, free_again, saved_log,
-                                                               saved_records, measured);
-}
-
 }  // namespace
 
 disk_session::disk_session(std::string directory, duration hangs_after, logger report)
@@ -42,9 +27,7 @@ disk_session::disk_session(std::string directory, duration hangs_after, logger r
 
 std::shared_ptr<chain_disk> disk_session::begin_reading(chain_disk::events on, asio::any_io_executor writes_on) {
   const std::lock_guard guard{mutex_};
-  if (rounds_ != nullptr) deliver_through(rounds_, on);
   disk_ = std::make_shared<chain_disk>(std::move(on), std::move(writes_on));
-  disk_->share_syncs(rounds_);
   percent_read_ = 0;
   return disk_;
 }
@@ -117,11 +100,6 @@ std::uint64_t disk_session::synced(std::uint64_t items) {
   if (const auto hung = meter_.finish(disk_->bytes_waiting() != 0, now)) {
     set_remark({});
     log_(log_level::warning, "the disk works again: it has finished a write after " + seconds_of(*hung));
-  }
-  if (const auto refusal = rounds_ == nullptr ? std::error_code{} : rounds_->take_refusal()) {
-    log_(log_level::warning,
-         "the chains of this node sync their logs separately, which is slower: Linux AIO failed: " + refusal.message() +
-             ". Allow the system calls io_setup, io_submit, io_getevents and io_destroy, or raise fs.aio-max-nr");
   }
   publish_figures();
   return items - std::min(items, kept_before_);

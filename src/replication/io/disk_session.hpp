@@ -34,8 +34,6 @@ public:
   disk_session(std::string directory, duration hangs_after, logger report);
 
   // --- the start ---
-  /// See `embedding::share_syncs`. Any thread.
-  void share_syncs(std::shared_ptr<sync_rounds> rounds) noexcept { rounds_ = std::move(rounds); }
   /// Returns a new log, for another thread to open.
   [[nodiscard]] std::shared_ptr<chain_disk> begin_reading(chain_disk::events on, asio::any_io_executor writes_on);
   /// Returns the argument for `chain_disk::open`, which calls `takes_long` at intervals. Any thread.
@@ -108,7 +106,6 @@ private:
 
   const std::string directory_;
   const logger log_;
-  std::shared_ptr<sync_rounds> rounds_;  // may be null
   std::atomic<std::uint32_t> percent_read_{percent_max};
   bool was_set_aside_ = false;
   std::uint64_t kept_before_ = 0;  // items that this object kept itself, before the core

@@ -60,8 +60,6 @@ public:
   void use_shared_port(const endpoint& at) noexcept { shared_port_ = at; }
   /// See `embedding::prioritise_writes`.
   void prioritise_writes() noexcept { has_priority_ = true; }
-  /// See `embedding::share_syncs`.
-  void share_syncs(std::shared_ptr<sync_rounds> rounds) noexcept { disk_.share_syncs(std::move(rounds)); }
   /// See `embedding::await_release`.
   void await_release(detail::completion<run_signature> done) { on_released_ = std::move(done); }
   void retire();

@@ -7,7 +7,6 @@
 #include "replication/io/replica_driver.hpp"
 #include "replication/register/io/quorum_driver.hpp"
 #include "replication/register/io/voter_role.hpp"
-#include "replication/storage/io/sync_rounds.hpp"
 
 namespace artillery::replication::embedding {
 
@@ -44,11 +43,6 @@ std::weak_ptr<net::driver_base> share_port(const replica& own, const endpoint& a
 
 void prioritise_writes(const replica& own) {
   detail::replica_access::of(own)->prioritise_writes();
-}
-
-void share_syncs(const replica& own, const asio::any_io_executor& executor, std::shared_ptr<sync_rounds>& rounds) {
-  if (rounds == nullptr) rounds = sync_rounds::start(net::strand{executor});
-  detail::replica_access::of(own)->share_syncs(rounds);
 }
 
 void await_release(const replica& own, detail::completion<run_signature> done) {

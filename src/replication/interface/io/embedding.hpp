@@ -27,7 +27,6 @@ namespace artillery::replication {
 class log_driver;
 class quorum_authority;
 class state_machine;
-class sync_rounds;
 struct log_config;
 
 /// The replica or node at which a log runs.
@@ -66,9 +65,6 @@ void end_log(const replica& own, std::error_code why);
 [[nodiscard]] std::weak_ptr<net::driver_base> share_port(const replica& own, const endpoint& at);
 /// Lets the replica write while its disk is full for the other replicas there. Call this before the replica runs.
 void prioritise_writes(const replica& own);
-/// Lets durable replicas on one executor sync their logs together. Pass the same `rounds` for each; the first call sets
-/// it. Call this before the replica runs.
-void share_syncs(const replica& own, const asio::any_io_executor& executor, std::shared_ptr<sync_rounds>& rounds);
 /// `done` gets the result of `async_run` once no thread uses the directory or the store, so that the destructor waits
 /// for nothing. Call this before the replica runs.
 void await_release(const replica& own, detail::completion<run_signature> done);

@@ -19,7 +19,6 @@
 #include "replication/storage/io/interrupted_copy.hpp"
 #include "replication/storage/io/log_queue.hpp"
 #include "replication/storage/io/log_reader.hpp"
-#include "replication/storage/io/sync_rounds.hpp"
 #include "replication/store/direct_store.hpp"
 
 namespace artillery::replication {
@@ -44,9 +43,8 @@ disk_problem cannot_open(const std::string& path, std::error_code error) {
 
 }  // namespace
 
-/// Runs the steps of a queue on a thread of its own, or on the user's executor. The thread sleeps while `rounds`
-/// appends.
-class chain_disk::log final : public std::enable_shared_from_this<log>, private sync_rounds::member {
+/// Runs the steps of a queue on a thread of its own, or on the user's executor.
+class chain_disk::log : public std::enable_shared_from_this<log> {
 public:
   log(events on, asio::any_io_executor disk, duration retry_after, duration patience)
       : queue{std::move(on)}, disk_{std::move(disk)}, retry_after_{retry_after}, patience_{patience} {}
@@ -76,8 +74,6 @@ public:
       if (!is_scheduled_) schedule();
       return;
     }
-    if (writer_ != writer::none || join_round()) return;
-    writer_ = writer::thread;
     guard.unlock();  // otherwise the thread would wake up only to wait for the mutex
     woken_.notify_one();
   }
@@ -92,8 +88,6 @@ public:
     {
       std::unique_lock guard{mutex_};
       is_ending_ = true;
-      if (writer_ == writer::round && rounds->withdraw(*this))
-        writer_ = writer::none;  // it may wait for the event loop
       woken_.notify_all();
       has_ended = woken_.wait_for(guard, patience_, [this] { return !is_running_; });
       is_left_alone_ = !has_ended;
@@ -108,46 +102,8 @@ public:
 
   log_queue queue;
   contents found;
-  std::shared_ptr<sync_rounds> rounds;  // may be null
 
 private:
-  enum class writer : std::uint8_t { none, thread, round };
-
-  /// Passes the next group to `rounds`, if possible. The mutex is locked, and no step runs.
-  bool join_round() {
-    if (rounds == nullptr || is_ending_ || quick_steps_due_ != 0 || !queue.can_append() || !rounds->offer(*this))
-      return false;
-    writer_ = writer::round;
-    return true;
-  }
-
-  bool begin_append() noexcept override { return queue.begin_append(); }
-  std::optional<int> begin_sync() noexcept override { return queue.begin_sync(); }
-  void note_sync(std::error_code error) noexcept override { queue.note_sync(error); }
-  bool finish_append() noexcept override { return queue.finish_append(); }
-
-  void release(sync_rounds::outcome how) noexcept override {
-    const std::lock_guard guard{mutex_};
-    writer_ = writer::none;
-    if (how == sync_rounds::outcome::done && !is_ending_ && (!queue.has_work() || join_round())) return;
-    if (how == sync_rounds::outcome::slow) quick_steps_due_ = quick_steps_min;
-    writer_ = writer::thread;
-    woken_.notify_all();  // under the mutex, since the thread may then destroy this object
-  }
-
-  /// Runs a step on the thread, and notes whether the log is too slow for a round.
-  log_queue::next timed_step() {
-    if (rounds == nullptr) return queue.step();
-    const time_point began = clock::now();
-    const log_queue::next next = queue.step();
-    if (clock::now() - began > rounds->slow_after()) {
-      quick_steps_due_ = quick_steps_min;
-    } else if (next == log_queue::next::step && quick_steps_due_ != 0) {
-      --quick_steps_due_;
-    }
-    return next;
-  }
-
   /// The mutex is locked.
   disk_problem start() {
     try {
@@ -162,11 +118,10 @@ private:
   void serve() {
     for (std::unique_lock guard{mutex_}; !is_ending_;) {
       guard.unlock();
-      const log_queue::next next = timed_step();
+      const log_queue::next next = queue.step();
       guard.lock();
       if (next == log_queue::next::retry) woken_.wait_for(guard, retry_after_, [this] { return is_ending_.load(); });
-      if (!join_round() && next == log_queue::next::wait && !queue.has_work()) writer_ = writer::none;
-      woken_.wait(guard, [this] { return writer_ == writer::thread || (writer_ == writer::none && is_ending_); });
+      if (next == log_queue::next::wait) woken_.wait(guard, [this] { return is_ending_ || queue.has_work(); });
     }
     finish();
     step_ends();
@@ -181,7 +136,7 @@ private:
   }
 
   void finish() {
-    while ((queue.has_work() || queue.is_within_group()) && queue.step() == log_queue::next::step) {
+    while (queue.has_work() && queue.step() == log_queue::next::step) {
     }
     static_cast<void>(queue.step());  // proves that the last group was synced
   }
@@ -215,9 +170,6 @@ private:
     });
   }
 
-  /// A slow log needs this many quick steps in a row before its next round. The first may only finish a group.
-  static constexpr unsigned quick_steps_min = 3;
-
   asio::any_io_executor disk_;
   duration retry_after_;
   duration patience_;
@@ -227,10 +179,8 @@ private:
   std::atomic<bool> is_ending_{false};  // changed under the mutex
   bool is_running_ = false;             // `open`, the thread, or a step on the user's executor
   bool has_been_ended_ = false;
-  bool is_left_alone_ = false;      // the disk hung at the end
-  bool is_scheduled_ = false;       // there, or its timer runs
-  writer writer_ = writer::thread;  // who may run steps, unless an executor writes
-  unsigned quick_steps_due_ = 0;    // changed only by that writer
+  bool is_left_alone_ = false;  // the disk hung at the end
+  bool is_scheduled_ = false;   // there, or its timer runs
   std::optional<asio::steady_timer> timer_;
   std::thread thread_;
 };
@@ -252,10 +202,6 @@ bool chain_disk::is_closing() const noexcept {
 
 void chain_disk::use_engine(std::weak_ptr<const engine> objects) {
   log_->queue.use_engine(std::move(objects), log_->is_ending());
-}
-
-void chain_disk::share_syncs(std::shared_ptr<sync_rounds> rounds) {
-  log_->rounds = std::move(rounds);
 }
 
 disk_problem chain_disk::open(const std::string& path, const meaning& meant, store& into, const progress& on_progress,

@@ -16,7 +16,6 @@
 namespace artillery::replication {
 
 class engine;
-class sync_rounds;
 
 /// The log of a durable replica, in a directory that is locked against other processes.
 /// docs/internals/storage-format.md describes its files.
@@ -84,8 +83,6 @@ public:
 
   /// Names the engine that has the replica's objects. A `kept_aside` saves them with the log. Call it before `open`.
   void use_engine(std::weak_ptr<const engine> objects);
-  /// Lets small groups share their syncs with other logs, unless an executor writes. Call it before `open`.
-  void share_syncs(std::shared_ptr<sync_rounds> rounds);
   /// Locks the directory at `path`, and creates it if it does not exist; its parent must exist. Clears `into`, and
   /// reads the log: the objects of its last copy go into `into`, all else into `found()`. If this fails, it has changed
   /// no file, and the directory is unlocked. Codes that are not errors of the system:

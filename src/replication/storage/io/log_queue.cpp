@@ -93,8 +93,7 @@ void log_queue::answer_usage() {
 
 /// Measures after the last file, since other logs on this disk may wait for its space.
 bool log_queue::remove_unneeded(std::uint64_t written) {
-  is_removing_ = writer_->remove_unneeded(written);
-  if (is_removing_) return true;
+  if (writer_->remove_unneeded(written)) return true;
   if (space_ && space_->end_freeing()) answer_usage();
   return false;
 }
@@ -138,26 +137,18 @@ log_writer::result log_queue::save() {
 
 log_queue::next log_queue::write_next() {
   if (!writer_) return next::wait;
-  if (is_usage_asked_ && !writer_->is_appending()) answer_usage();
+  if (is_usage_asked_) answer_usage();
   if (!current_ && !take_group()) {
     writer_->prove();
     return remove_unneeded(0) ? next::step : next::wait;
   }
-  log_writer::result written = failed_append_.error ? std::exchange(failed_append_, {}) : save();
+  log_writer::result written = save();
   if (!written.error) written = writer_->write(current_->items, current_->summary);
   if (written.error && written.can_repeat) return wait_for_room(written.error);
   if (written.error) {
     fail(written.error);
     return next::wait;
   }
-  const std::size_t size = current_->items.size();
-  report_group();
-  remove_unneeded(size);  // also if there is always something to write
-  return next::step;
-}
-
-/// The current group is on disk.
-void log_queue::report_group() {
   measure();
   const std::size_t size = current_->items.size();
   if (space_) publish(space_->wrote(size, writer_->needed()));
@@ -167,43 +158,8 @@ void log_queue::report_group() {
   if (is_full_ && on_.free_again) on_.free_again();
   is_full_ = false;
   if (on_.synced) on_.synced(synced_);
-}
-
-bool log_queue::is_small_append(const waiting_group& group) const noexcept {
-  constexpr std::size_t small_max = std::size_t{128} << 10U;  // a larger write takes longer than a sync
-  return !group.order && group.items.size() <= small_max && writer_->can_append(group.summary);
-}
-
-bool log_queue::can_append() const {
-  if (!writer_ || current_ || is_removing_ || is_usage_asked_) return false;
-  const std::lock_guard guard{mutex_};
-  return is_flushed_ && is_small_append(waiting_.front());
-}
-
-/// The group may have grown since `can_append`.
-bool log_queue::begin_append() noexcept try {
-  return take_group() && is_small_append(*current_) && writer_->begin_append(current_->items);
-} catch (const std::exception&) {
-  failed_append_ = {std::make_error_code(std::errc::not_enough_memory)};
-  return false;
-}
-
-std::optional<int> log_queue::begin_sync() noexcept {
-  std::error_code error;
-  const std::optional<int> file = files_->begin_sync(error);
-  if (error) note_sync(error);
-  return file;
-}
-
-bool log_queue::finish_append() noexcept try {
-  failed_append_ = writer_->write(current_->items, current_->summary);
-  if (failed_append_.error) return false;
-  report_group();
-  if (!has_work()) writer_->prove();
-  return !writer_->recycler().has_surplus();
-} catch (const std::exception&) {
-  fail(std::make_error_code(std::errc::not_enough_memory));
-  return false;
+  remove_unneeded(size);  // also if there is always something to write
+  return next::step;
 }
 
 /// The current group could not be written, since something is used up.

@@ -51,19 +51,6 @@ public:
   /// Whether items wait that were flushed, or a measurement was asked for.
   [[nodiscard]] bool has_work() const;
 
-  // --- on the thread that writes: a step in parts, for `sync_rounds`. After each part, `step` can do the rest. ---
-  /// Whether the next step only appends a small group.
-  [[nodiscard]] bool can_append() const;
-  /// Writes that group. Returns false if `step` must continue.
-  [[nodiscard]] bool begin_append() noexcept;
-  /// Returns a descriptor that the caller may sync. It must then pass the result to `note_sync`.
-  [[nodiscard]] std::optional<int> begin_sync() noexcept;
-  void note_sync(std::error_code error) noexcept { writer_->note_sync(error); }
-  /// Syncs the group unless the caller has, and reports it. Returns false if `step` must continue.
-  [[nodiscard]] bool finish_append() noexcept;
-  /// Whether a group was begun and is not on disk yet.
-  [[nodiscard]] bool is_within_group() const noexcept { return current_.has_value(); }
-
   // --- on any thread ---
   [[nodiscard]] std::uint64_t bytes_since_copy() const noexcept { return since_copy_.load(std::memory_order_relaxed); }
   [[nodiscard]] std::uint64_t copy_bytes() const noexcept { return copied_.load(std::memory_order_relaxed); }
@@ -78,8 +65,6 @@ private:
   };
 
   [[nodiscard]] next write_next();
-  [[nodiscard]] bool is_small_append(const waiting_group& group) const noexcept;
-  void report_group();
   [[nodiscard]] next wait_for_room(std::error_code error);
   void publish(const disk_usage& usage);
   void answer_usage();
@@ -110,8 +95,6 @@ private:
   std::optional<log_space> space_;
   std::optional<waiting_group> current_;
   std::uint64_t synced_ = 0;
-  log_writer::result failed_append_;  // for the next step to handle
-  bool is_removing_ = true;           // unneeded files may be left
   bool is_full_ = false;
 
   std::atomic<std::uint64_t> since_copy_{0};

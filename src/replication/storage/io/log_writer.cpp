@@ -82,29 +82,14 @@ std::vector<bytes_view> log_writer::seal(log_group& next) const {
   return pieces;
 }
 
-bool log_writer::can_append(const group_summary& next) const noexcept {
-  return is_resumed_ && !wants_segment(next) && next.part_bytes == 0 && !next.ends;
-}
-
-bool log_writer::begin_append(log_group& next) {
-  early_write_ = files_.write(end_.size, seal(next));
-  return !*early_write_;
-}
-
-std::error_code log_writer::sync() {
-  const auto early = std::exchange(early_sync_, std::nullopt);
-  if (!early) return files_.sync();
-  return *early ? *early : files_.finish_sync();
-}
-
 log_writer::result log_writer::append(log_group& next) {
-  if (!early_write_) static_cast<void>(begin_append(next));
-  if (const auto error = *std::exchange(early_write_, std::nullopt)) {
+  const auto pieces = seal(next);
+  if (const auto error = files_.write(end_.size, pieces)) {
     if (!files_.cut(end_.size)) recycler_.forget_old_contents();  // the same group may be written there again
     is_proved_ = false;
     return {error, is_used_up(error)};
   }
-  if (const auto error = sync()) {
+  if (const auto error = files_.sync()) {
     // Some file systems, such as NFS, notice only now that the disk is full. Nothing is synced again in the same file,
     // so the group goes to a new one.
     is_unsynced_ = net::is_disk_full(error);
@@ -127,7 +112,7 @@ log_writer::result log_writer::write(log_group& next, const group_summary& summa
   if (summary.ends) {
     ARTILLERY_FAIL_POINT("copy.end");
   }
-  if (!is_appending() && wants_segment(summary)) {
+  if (wants_segment(summary)) {
     if (const auto error = begin_segment(next, summary)) return {error, is_used_up(error)};
   } else if (const result appended = append(next); appended.error) {
     return appended;

@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <string>
 #include <system_error>
 
@@ -33,14 +32,6 @@ public:
   /// data; it stays empty if there is nothing to save.
   [[nodiscard]] result save(const kept_item& order, std::string& name);
 
-  /// Whether this group needs only one write and one sync, in the current segment.
-  [[nodiscard]] bool can_append(const group_summary& next) const noexcept;
-  /// Writes such a group without a sync. Call `write` with the same group to complete it, or to get the error.
-  [[nodiscard]] bool begin_append(log_group& next);
-  [[nodiscard]] bool is_appending() const noexcept { return early_write_.has_value(); }
-  /// Passes the result of a sync after `begin_append`. `write` then makes none.
-  void note_sync(std::error_code error) noexcept { early_sync_ = error; }
-
   /// Call it when no group waits. Writes that the last group was synced, for a reader that finds it damaged.
   void prove();
   /// Removes one file that is no longer needed, or frees a part of its space. Returns false if there is none.
@@ -56,7 +47,6 @@ private:
   [[nodiscard]] std::error_code begin_segment(log_group& first, const group_summary& summary);
   [[nodiscard]] std::vector<bytes_view> seal(log_group& next) const;
   [[nodiscard]] result append(log_group& next);
-  [[nodiscard]] std::error_code sync();
 
   net::log_files& files_;
   segment_recycler recycler_{files_};
@@ -64,8 +54,6 @@ private:
   engine_saver* objects_;
   std::uint16_t format_;
   log_end end_;
-  std::optional<std::error_code> early_write_;  // result of `begin_append`
-  std::optional<std::error_code> early_sync_;   // argument of `note_sync`
   bool is_resumed_ = false;
   bool is_proved_ = false;
   bool is_unsynced_ = false;  // the newest segment, since the disk was full; or it was closed

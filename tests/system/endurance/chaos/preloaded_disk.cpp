@@ -4,23 +4,18 @@
 // If DISK_DELAY_FILE is set, each sync takes two milliseconds, as on a disk, plus the milliseconds in that file.
 // Without DISK_COPIES, the disk only delays.
 #include <dlfcn.h>
-#include <linux/aio_abi.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
-#include <atomic>
 #include <chrono>
 #include <climits>
-#include <cstdarg>
 #include <cstdlib>
 #include <fstream>
 #include <map>
 #include <mutex>
-#include <span>
 #include <string>
 #include <thread>
 
@@ -84,11 +79,11 @@ void take_time(const std::string& delay_file) {
 }
 
 /// `really`: the system's call. In the folder it is left out, since the copy is what counts.
-int synced(int file, int (*really)(int), bool takes_time = true) {
+int synced(int file, int (*really)(int)) {
   struct stat about{};
   if (!is_on_disk(file, about)) return really(file);
   disk& on = the_disk();
-  if (takes_time && !on.delay_file.empty()) take_time(on.delay_file);
+  if (!on.delay_file.empty()) take_time(on.delay_file);
   if (on.copies.empty()) return really(file);
   const std::lock_guard lock{on.mutex};
   if (S_ISDIR(about.st_mode)) {
@@ -98,14 +93,6 @@ int synced(int file, int (*really)(int), bool takes_time = true) {
     copied = chaos::copy_file(file, copied, on.copies);
   }
   return 0;
-}
-
-/// The syncs of a batch run at the same time, so only the first one takes time.
-void submitted(std::span<iocb* const> batch) {
-  for (const iocb* each : batch) {
-    if (each->aio_lio_opcode == IOCB_CMD_FDSYNC)
-      synced(static_cast<int>(each->aio_fildes), [](int /*file*/) { return 0; }, each == batch.front());
-  }
 }
 
 template <class Function>
@@ -130,18 +117,6 @@ int fsync(int file) {
 int fdatasync(int file) {
   static auto* const real = next<int(int)>("fdatasync");
   return synced(file, real);
-}
-/// The C library has no function for `io_submit`. Like its `syscall`, this passes on six arguments in any case.
-[[gnu::no_sanitize_address]] long syscall(long number, ...) noexcept {
-  static std::atomic<long (*)(long, ...)> real{nullptr};  // a guarded initialisation could call this function
-  if (real == nullptr) real = next<long(long, ...)>("syscall");
-  std::array<long, 6> given{};
-  va_list list;
-  va_start(list, number);
-  for (long& each : given) each = va_arg(list, long);
-  va_end(list);
-  if (number == SYS_io_submit) submitted({reinterpret_cast<iocb**>(given[2]), static_cast<std::size_t>(given[1])});
-  return real.load()(number, given[0], given[1], given[2], given[3], given[4], given[5]);
 }
 ssize_t write(int file, const void* data, size_t size) {
   static auto* const real = next<ssize_t(int, const void*, size_t)>("write");
