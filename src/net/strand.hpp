@@ -30,6 +30,8 @@ public:
   explicit strand(const Erased& given) : strand{state_for(given), {}} {}
   explicit strand(const asio::io_context::executor_type& given);
   strand(const strand& other) noexcept : strand{other.state_, other.mode_} {}
+  /// A template, since clang-tidy otherwise reports that Asio's sockets copy their executor when they are moved.
+  template <class = void>
   strand(strand&& other) noexcept : state_{std::exchange(other.state_, nullptr)}, mode_{other.mode_} {}
   strand& operator=(strand other) noexcept {
     std::swap(state_, other.state_);
