@@ -790,7 +790,13 @@ void core::begin_anew(std::uint64_t incarnation, const step_context& given) {
 
 void core::forget_view(const step_context& given) {
   const replica_step step = make_step(given);
-  if (!place_.is_managed() || place_.is_replica()) return;
+  if (!place_.is_managed()) return;
+  if (place_.is_replica()) {
+    // No view of the former authority will remove this replica. So it adopts its view again, as a removed one.
+    place_.remove();
+    put_in_force({place_.view(), place_.chosen_in()}, step);
+    step.announce(event::kind::removed);
+  }
   close_member_links(step);
   while (links_.accepted().size() != 0) drop(connection::stream(links_.accepted().begin()->key), step);
   calls_.close_all(step);

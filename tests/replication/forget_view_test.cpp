@@ -79,6 +79,26 @@ TEST_CASE_METHOD(switching_node, "a spare that forgets its view takes a lower ep
   CHECK(change_error == artillery::errc::stale_epoch);
 }
 
+TEST_CASE_METHOD(switching_node, "a replica that forgets its view stops serving, and takes a lower epoch",
+                 "[replication][recovery]") {
+  tell(last_read, 1001, self);
+  REQUIRE(node.status().role == replication::role::single);
+  node.forget_view(at());
+  CHECK(last_event == replication::event::kind::removed);
+  CHECK(node.status().role == replication::role::none);
+
+  SECTION("the new name comes first") {
+    node.begin_anew(3, at());
+    tell(last_read, 5, other);
+  }
+  SECTION("the new view comes first") {
+    tell(last_read, 5, other);
+    node.begin_anew(3, at());
+  }
+  CHECK(node.in_force().epoch == 5);
+  CHECK(node.status().has_copy);
+}
+
 TEST_CASE_METHOD(switching_node, "a log of another chain does not become the start of an empty one",
                  "[replication][recovery]") {
   node.forget_view(at());
