@@ -144,7 +144,7 @@ public:
   /// keeps its copy until the tail sends another one.
   void begin_anew(std::uint64_t incarnation, const step_context& given);
   /// The authority is that of another chain from now on, whose epochs may be lower. This node closes its links, forgets
-  /// its view and asks anew. It keeps its copy. No effect at a replica that takes part in its view.
+  /// its view and asks anew. It keeps its copy. A replica that takes part in its view is removed first.
   void forget_view(const step_context& given);
 
   /// Processes one whole frame of a stream. The core keeps slices of it.
