@@ -246,7 +246,8 @@ TEST_CASE("nodes that return from the lost chain do not disturb the forced chain
 
   watched& one = town.start("a");
   REQUIRE(town.all.until([&] { return one.last<chain_conflict>() != nullptr; }));
-  CHECK(says({one.node->status().chain_remark}, "belongs to another chain"));
+  // While the other killed node still counts as a member, the remark names both chains.
+  CHECK(town.all.until([&] { return says({one.node->status().chain_remark}, "belongs to another chain"); }));
   CHECK(town.put(one, "k", "refused") == errc::not_serving);
   CHECK_FALSE(is_replica(one));
   // The two returned nodes are a majority of the lost chain's voters. All they can do is report the conflict.
