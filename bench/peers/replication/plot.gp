@@ -1,4 +1,4 @@
-# gnuplot -e "columns='targets.columns'" -e "image='bench/targets.svg'" bench/peers/replication/plot.gp
+# gnuplot -e "columns='targets.columns'" -e "image='targets.svg'" bench/peers/replication/plot.gp
 # Draws how far each target is reached. If the run had the groups `capacity`, `contention` and `mixes`, it also draws
 # these. Run it in the root of the checkout. An image whose name ends in .png is a PNG.
 #
