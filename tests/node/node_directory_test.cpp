@@ -44,7 +44,7 @@ TEST_CASE("the migration of a lone node respects the files of its program", "[no
   std::string why;
   SECTION("a store beside the log keeps its path") {
     std::filesystem::create_directories(path / "alone/store");
-    for (int start = 0; start < 2; ++start) REQUIRE_FALSE(artillery::upgrade_directory(config, why));
+    for (int starts = 0; starts < 2; ++starts) REQUIRE_FALSE(artillery::upgrade_directory(config, why));
     CHECK(std::filesystem::equivalent(path / "alone/store", path / "chain/store"));
   }
   SECTION("a link to a missing disk begins no empty chain") {

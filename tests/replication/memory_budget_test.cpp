@@ -50,8 +50,8 @@ TEST_CASE("a node takes over a lost replica only when the copy fits its memory",
                                    config.backlog_bytes_max = std::size_t{1} << 20U;
                                    if (node == spare) config.memory = budget;
                                  }}};
-  const std::string value(60'000, 'v');
-  for (int i = 0; i < 8; ++i) chain.put(std::to_string(i), value);  // more than the tail keeps as records
+  const std::string large(60'000, 'v');
+  for (int i = 0; i < 8; ++i) chain.put(std::to_string(i), large);  // more than the tail keeps as records
   budget->update(0, 2000);
   chain.crash(2);
   REQUIRE(chain.world.run_until([&] { return !chain.replica(spare).core().status().memory_remark.empty(); }, 30s));
@@ -61,7 +61,7 @@ TEST_CASE("a node takes over a lost replica only when the copy fits its memory",
 
   budget->update(2000, 1100);
   REQUIRE(chain.becomes({0, 1, spare}));
-  CHECK(chain.read("0", spare) == value);
+  CHECK(chain.read("0", spare) == large);
 }
 
 TEST_CASE("the stores of a node count together, with their index, until they end", "[replication][memory]") {
