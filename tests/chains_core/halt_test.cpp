@@ -77,6 +77,7 @@ struct driven_node {
     std::ranges::find(site.members, copy.self.node, &membership::member::id)
         ->tags[std::string{node_config::chains_tag}] = "1 " + what.rest;
   }
+  void perform(const action::retire& /*what*/) { is_retired = !is_retired; }  // only changes cause this action
   void perform(const auto& /*what*/) {}
 
   snapshot_site& site;
@@ -85,6 +86,7 @@ struct driven_node {
   facts now{.now = site.fleet.now(), .port = 7001};
   bool got_view = false;
   bool was_closed = false;
+  bool is_retired = false;
 };
 
 TEST_CASE("a record of a lost view halts its node, and the stale node that restarted the chain", "[chains][guard]") {
@@ -199,6 +201,27 @@ TEST_CASE("a replica in memory outlasts a halt, and the rebuilt chain continues 
   CHECK(rebuilt.storage == replication::storage_mode::memory);
   CHECK(holder.got_view);
   CHECK_FALSE(holder.was_closed);
+}
+
+TEST_CASE("a dropped copy is available for a restart if the chain's replicas do not answer", "[chains][placement]") {
+  snapshot_site site;
+  site.fleet.add();
+  REQUIRE(site.fleet.settle());
+  site.table = site.fleet.table();
+  site.members = site.fleet.members();
+  const replication::view chain = site.rows().view_of(0);
+  for (const membership::member& each : site.members) {
+    if (!lists(chain, each.id)) site.first.replicas.front().id.node = each.id;
+  }
+  driven_node dropped{site, 0, 0, false};
+  dropped.copy.view = chain;
+  dropped.copy.is_redundant = true;
+  dropped.run();
+  REQUIRE(dropped.is_retired);
+
+  for (int i = 0; i < 4; ++i) dropped.run();
+  CHECK_FALSE(dropped.is_retired);
+  CHECK_FALSE(dropped.was_closed);
 }
 
 }  // namespace
