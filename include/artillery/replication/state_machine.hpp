@@ -59,6 +59,24 @@ protected:
   ~snapshot_reader() = default;
 };
 
+/// Lets a long `state_machine::compute_digest` run in the background. It is valid until that function returns.
+class digest_context {
+public:
+  /// Lets the state machine's other functions run again, on another thread, while `compute_digest` continues. Call this
+  /// once you hold a state that later entries do not change, such as a read transaction. `load_snapshot`,
+  /// `recover_after_exception` and the next digest still wait.
+  virtual void resume_applying() = 0;
+  /// Throws `std::system_error` if the digest is cancelled: the log ends, or must replace or recover the state. Let
+  /// that exception pass. Call this at least once per second; it is cheap enough for each row.
+  virtual void report_progress() = 0;
+
+protected:
+  digest_context() = default;
+  digest_context(const digest_context&) = default;
+  digest_context& operator=(const digest_context&) = default;
+  ~digest_context() = default;
+};
+
 /// The application's state, of which each node has a copy. A `replicated_log` applies the same entries to all copies,
 /// in the same order. The state may be in memory or on disk. Test your class with `check_state_machine`.
 ///
@@ -90,6 +108,9 @@ public:
   /// Returns a hash of the state, if the machine offers one. The nodes compare it at the start and at intervals. A
   /// machine that differs from a majority of the replicas stops serving.
   [[nodiscard]] virtual std::optional<std::uint64_t> digest() { return std::nullopt; }
+  /// Override this instead of `digest` if hashing takes long, and call `digest_context::resume_applying`. Until that
+  /// call, this node applies no entries, so its barriers wait.
+  [[nodiscard]] virtual std::optional<std::uint64_t> compute_digest(digest_context& /*context*/) { return digest(); }
   /// Only digests of equal versions are compared. Change the version whenever equal states get another digest.
   [[nodiscard]] virtual std::uint64_t digest_version() { return 0; }
 
