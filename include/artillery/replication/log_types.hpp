@@ -32,12 +32,16 @@ struct log_config {
   /// A machine counts as stalled while one call of `apply` has lasted this long. Writers then no longer wait for it,
   /// and its node keeps the entries on disk.
   duration apply_timeout = std::chrono::seconds{3};
-  /// Like `apply_timeout` for its other functions, for which the writers at other nodes wait at most 200 ms.
+  /// Like `apply_timeout` for its other functions, for which the writers at other nodes wait at most 200 ms. It limits
+  /// the time without progress, not the duration. An interrupted transfer of a snapshot can resume for this long, and
+  /// for at least 30 s.
   duration snapshot_timeout = std::chrono::minutes{10};
   /// Digests are compared at each multiple of this index, when the log is idle, and when a state machine starts.
   std::uint64_t digest_interval = 100'000;
   /// Maximum number of calls of one kind that wait at this node.
   std::size_t waiting_max = 65'536;
+  /// Maximum rate at which this node sends snapshots, to all receivers together. At least 1,024; 0 means no limit.
+  std::uint64_t snapshot_bytes_per_second = 0;
 
   /// Returns what is wrong, or an empty text.
   [[nodiscard]] std::string validate() const;
@@ -86,6 +90,8 @@ struct log_status {
   bool applies_late = false;  ///< its state machine is at least 5 s behind the entries that it knows of
   /// When the last entry of this node timed out, if all have done so for six seconds.
   std::optional<time_point> entries_failed_at{};
+  std::uint64_t snapshot_bytes_sent = 0;      ///< to other nodes, since this log started
+  std::uint64_t snapshot_bytes_received = 0;  ///< from other nodes, since this log started
 };
 
 /// Returns the name of an enumerator.

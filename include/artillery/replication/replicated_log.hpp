@@ -140,6 +140,18 @@ public:
     return start<void(std::error_code)>(&start_trim, std::forward<Token>(token), before);
   }
 
+  /// Makes this node's state machine write a snapshot with all entries that it has applied, unless the node has one.
+  /// It waits without a time limit, also until other nodes and backups have finished reading an older snapshot.
+  /// A state machine in memory restarts from it. One on disk keeps it for new nodes, for `snapshot_timeout`.
+  /// Signature: void(std::error_code, std::uint64_t), with the snapshot's index; 0 if the log has no entries.
+  /// Errors: `errc::machine_failed` and errors of files (see `log_status::problem`), `errc::would_overflow`,
+  /// `errc::not_running`, `errc::invalid_argument` (the log has no state machine).
+  /// Cancellation: all types. A snapshot that has begun is finished.
+  template <class Token>
+  auto async_snapshot(Token&& token) {
+    return start<index_signature>(&start_snapshot, std::forward<Token>(token));
+  }
+
   /// Returns a snapshot of this node's log, and what it knows of the machines of the other replicas.
   [[nodiscard]] log_status status() const;
   /// Reports all metrics to `visit`. Their names begin with "log.".
@@ -160,6 +172,7 @@ private:
   static void start_submit(const driver& self, bytes entry, duration timeout,
                            detail::completion<submit_signature> done);
   static void start_barrier(const driver& self, duration timeout, detail::completion<index_signature> done);
+  static void start_snapshot(const driver& self, detail::completion<index_signature> done);
   static void start_read(const driver& self, std::uint64_t from, std::size_t bytes_max,
                          detail::completion<entries_signature> done);
   static void start_trim(const driver& self, std::uint64_t before, detail::completion<void(std::error_code)> done);

@@ -33,6 +33,8 @@ public:
   /// Lets the machine's other functions run again, on another thread, while `write_snapshot` continues. Call this once
   /// you hold a state that later entries do not change, such as a read transaction. `load_snapshot` still waits.
   virtual void resume_applying() = 0;
+  /// Restarts `log_config::snapshot_timeout`, as `write` does. Call it during long work that writes nothing.
+  virtual void report_progress() {}
 
 protected:
   snapshot_writer() = default;
@@ -51,6 +53,8 @@ public:
   /// Creates or replaces a file with all remaining bytes, and syncs it. If it is your engine's file, first close the
   /// engine and remove its write-ahead log.
   void read_to_file(const std::string& path);
+  /// Restarts `log_config::snapshot_timeout`, as `read` does. Call it during long work that reads nothing.
+  virtual void report_progress() {}
 
 protected:
   snapshot_reader() = default;
