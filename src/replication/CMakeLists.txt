@@ -10,6 +10,7 @@ artillery_library(replication
     client/write_session.cpp
     interface/epochs.cpp interface/sizes.cpp interface/slowness.cpp log_format/batch.cpp
     machines/append_pipeline.cpp
+    machines/digest_schedule.cpp
     machines/applier.cpp machines/barriers.cpp machines/compaction.cpp machines/donor.cpp machines/entry_reads.cpp
     machines/follower.cpp machines/gap_repair.cpp machines/local_log.cpp machines/log_config.cpp machines/log_core.cpp machines/peer_message.cpp
     machines/machine_fitness.cpp machines/peer_reports.cpp machines/snapshot_download.cpp machines/submissions.cpp

@@ -20,9 +20,10 @@ constexpr duration machine_pause_max = std::chrono::minutes{1};
 
 void applier::flush(local_log& log, const log_step& step, const digest_demand& demand) {
   if (!running_ && !log.is_being_replaced() && !unchecked_position()) begin_next(log, demand, step);
+  if (hashing_ && running_ != machine_job::kind::digest) hashing_->supervise(!takes_calls() || should_load(log), step);
   if (!running_ || is_stalled()) return;
   const bool applies = running_ == machine_job::kind::apply;
-  if (!step.is_due(began_at_ + (applies ? step.setup.config.apply_timeout : step.setup.config.snapshot_timeout)))
+  if (!step.is_due(progressed_at_ + (applies ? step.setup.config.apply_timeout : step.setup.config.snapshot_timeout)))
     return;
   stall_ =
       "the machine stalls after entry " + std::to_string(applied_) + ", and does not count until its call returns. " +
@@ -32,7 +33,7 @@ void applier::flush(local_log& log, const log_step& step, const digest_demand& d
 void applier::run(machine_job job, const log_step& step) {
   running_ = job.what;
   given_ = job.entries.size();
-  began_at_ = step.now;
+  began_at_ = progressed_at_ = step.now;
   step.out.run(std::move(job));
 }
 
@@ -41,7 +42,7 @@ void applier::begin_next(local_log& log, const digest_demand& demand, const log_
   if (phase_ == phase::starting && log.stored().outvoted_at != 0 && !mutant(log_mutation::forgets_verdict))
     note_verdict(log.stored().outvoted_at, log);
   if (should_load(log)) {
-    if (is_writing_ || !log.is_settled()) return;
+    if (is_writing_ || (hashing_ && !mutant(log_mutation::repairs_during_digest)) || !log.is_settled()) return;
     if (synced_ && !log.stored().must_load) return log.change(disk::mark_loaded{false});  // L6, for its own snapshot
     return load(log, step);
   }
@@ -62,7 +63,7 @@ void applier::begin_next(local_log& log, const digest_demand& demand, const log_
   // The machine has loaded the snapshot, or has passed it.
   if (log.stored().must_load && log.is_settled()) log.change(disk::mark_loaded{});
   if (is_retrying()) return continue_retry(log, step);
-  if (wants_digest(log, demand, step)) return run({machine_job::kind::digest}, step);
+  if (wants_digest(log, demand, step)) return begin_digest(step);
   apply_next(log, demand.applies_to, step);
 }
 
@@ -76,6 +77,7 @@ void applier::load(const local_log& log, const log_step& step) {
 
 void applier::retry(local_log& log, const log_step& step) {
   if (phase_ != phase::failed || outvoted_at_ != 0 || running_ || uses_snapshot(log) || !log.is_settled()) return;
+  if (hashing_ && !mutant(log_mutation::repairs_during_digest)) return;
   if ((half_loaded_ && half_loaded_ != log.stored().snapshot) || !retry_.is_due(step)) return;
   retry_.begin(step.now);
   if (!half_loaded_) return run({machine_job::kind::recover}, step);
@@ -86,7 +88,7 @@ void applier::retry(local_log& log, const log_step& step) {
 /// The digest is the last call of an attempt.
 void applier::continue_retry(const local_log& log, const log_step& step) {
   if (applied_ < retry_.goal()) return apply_next(log, retry_.goal(), step);
-  run({machine_job::kind::digest}, step);
+  begin_digest(step);
 }
 
 std::optional<position> applier::unchecked_position() const noexcept {
@@ -121,11 +123,29 @@ bool applier::should_load(const local_log& log) const noexcept {
   return snapshot->at.index > applied_ && (!synced_ || applied_ + 1 < log.stored().first || log.stored().must_load);
 }
 
-bool applier::wants_digest(const local_log& log, const digest_demand& demand, const log_step& step) const noexcept {
+bool applier::wants_digest(const local_log& log, const digest_demand& demand, const log_step& step) noexcept {
+  if (hashing_) return false;
   if (!digested_at_) return true;
-  if (!has_digests_ || applied_ == digested_at_) return false;
-  if (demand.wants_digest) return true;
-  return applied_ % step.setup.config.digest_interval == 0 || (applied_ >= log.end().index && step.is_due(digests_at_));
+  return has_digests_ && applied_ != digested_at_ && schedule_.is_due(applied_, log.end().index, demand, step);
+}
+
+void applier::begin_digest(const log_step& step) {
+  hashing_ = {.index = applied_, .began_at = step.now, .progressed_at = step.now};
+  run({machine_job::kind::digest}, step);
+}
+
+void applier::end_digest(const machine_result& result, time_point now) {
+  release(result.of);
+  const digest_call call = std::exchange(hashing_, std::nullopt).value_or(digest_call{applied_, now});
+  if (call.is_cancelled || !takes_calls()) return;
+  // A digest may need what the first entries create.
+  if (result.error && call.index == 0) return note_digest(0, {});
+  if (result.error) {
+    failed_digest_ = result;
+    return;
+  }
+  note_digest(mutant(log_mutation::digest_takes_late_index) ? applied_ : call.index, result);
+  schedule_.note_digest(now - call.began_at, call.resumes, now);
 }
 
 void applier::apply_next(const local_log& log, std::uint64_t last, const log_step& step) {
@@ -184,20 +204,46 @@ void applier::write_snapshot(const local_log& log, const log_step& step) {
   is_writing_ = true;
   const position at{log.end().log, applied_ == log.end().index ? log.end().epoch : epoch_, applied_};
   run({.what = machine_job::kind::write_snapshot, .at = at}, step);
-  if (mutant(log_mutation::applies_in_snapshot)) resume();
+  if (mutant(log_mutation::applies_in_snapshot)) resume(machine_job::kind::write_snapshot);
 }
 
-void applier::resume() noexcept {
-  if (running_ != machine_job::kind::write_snapshot) return;
+void applier::resume(machine_job::kind of) noexcept {
+  if (of == machine_job::kind::digest && hashing_) {
+    hashing_->resumes = true;
+    if (!has_tried_digest()) return;  // L8: an unchecked state gets no entries
+  }
+  release(of);
+}
+
+void applier::note_progress(machine_job::kind of, time_point now) noexcept {
+  if (of == machine_job::kind::digest && hashing_) hashing_->progressed_at = now;
+  if (running_ != of) return;
+  progressed_at_ = now;
+  stall_.clear();
+}
+
+void applier::release(machine_job::kind of) noexcept {
+  if (running_ != of) return;
   running_.reset();
   stall_.clear();
 }
 
 void applier::finished(const machine_result& result, local_log& log, const log_step& step) {
+  if (result.of == machine_job::kind::digest)
+    end_digest(result, step.now);
+  else
+    end_call(result, log, step);
+  if (!failed_digest_ || (running_ && running_ != machine_job::kind::write_snapshot)) return;
+  given_ = 0;
+  if (takes_calls()) fail(*failed_digest_, log, step.now);
+  failed_digest_.reset();
+}
+
+void applier::end_call(const machine_result& result, local_log& log, const log_step& step) {
   if (result.of == machine_job::kind::write_snapshot) {
     is_writing_ = false;
     if (!result.error) ++snapshots_written_;
-    return resume();
+    return release(result.of);
   }
   running_.reset();
   stall_.clear();
@@ -207,8 +253,6 @@ void applier::finished(const machine_result& result, local_log& log, const log_s
     phase_ = phase::working;
     return step.out.report(log_level::warning, result.problem);
   }
-  // A digest may need what the first entries create.
-  if (result.error && result.of == machine_job::kind::digest && applied_ == 0) return note_digest({});
   if (result.error) return fail(result, log, step.now);
   if (result.of == machine_job::kind::recover && !result.has_recovered) return retry_.refuse();
   const duration took = step.now - began_at_;
@@ -216,13 +260,7 @@ void applier::finished(const machine_result& result, local_log& log, const log_s
     if (works()) credit_.note(applied_, applied_ + result.results.size(), took);
     applied_ += result.results.size();
     epoch_ = ready_epoch_;
-    digests_at_ = std::max(digests_at_, step.now + machine_pause_min);
-    return;
-  }
-  if (result.of == machine_job::kind::digest) {
-    note_digest(result);
-    digests_at_ = step.now + 100 * took;
-    return;
+    return schedule_.note_applied(applied_, hashing_.has_value(), step);
   }
   if (result.of == machine_job::kind::store_history) return;
   if (works() && result.last_applied != applied_)
@@ -248,15 +286,15 @@ void applier::note_state(const machine_result& result) {
   synced_ = result.is_durable ? std::optional{applied_} : std::nullopt;
 }
 
-void applier::note_digest(const machine_result& result) {
+void applier::note_digest(std::uint64_t index, const machine_result& result) {
   if (is_retrying()) failure_.clear();
   retry_.end();
-  digested_at_ = applied_;
-  has_digests_ = result.digest || applied_ == 0;  // an empty machine may have none yet
+  digested_at_ = index;
+  has_digests_ = result.digest || index == 0;  // an empty machine may have none yet
   if (std::exchange(digest_version_, result.digest_version) != result.digest_version || !result.digest)
     digests_.clear();
   if (digests_.size() == machine_report::digests_max) digests_.erase(digests_.begin());
-  if (result.digest) digests_.push_back({applied_, *result.digest});
+  if (result.digest) digests_.push_back({index, *result.digest});
 }
 
 void applier::note_load(std::uint64_t index, local_log& log, const log_step& step) {
@@ -312,6 +350,7 @@ std::uint64_t applier::lacks_snapshot(const log_step& step) const noexcept {
 void applier::update_credit(bool counts, std::uint64_t newest, const local_log& log, const log_step& step) noexcept {
   // Erasing a large file takes seconds, in which a machine that lags gets no entries from the journal.
   if (log.is_erasing_snapshot()) return credit_.suspend();
+  if (hashing_ && hashing_->is_cancelled) return credit_.suspend();  // a load waits for it
   // A suspension forgets the lag. So frequent short calls must not cause one.
   constexpr duration short_call = std::chrono::milliseconds{200};
   const bool applies = running_.value_or(machine_job::kind::apply) == machine_job::kind::apply;
@@ -325,7 +364,9 @@ void applier::describe(machine_report& into) const {
   if (outvoted_at_ != 0) return;
   into.digests = digests_;
   into.digest_version = digest_version_;
-  if (is_stalled() || has_failed() || phase_ == phase::lacking) return;
+  if (is_stalled() || has_failed() || phase_ == phase::lacking || is_digest_stuck()) return;
+  into.hashes_at = hashing_ ? hashing_->index : 0;
+  into.digest_millis = static_cast<std::uint64_t>(schedule_.cost() / std::chrono::milliseconds{1});
   into.offer = works() && has_tried_digest() ? digest_offer::ready : digest_offer::soon;
 }
 

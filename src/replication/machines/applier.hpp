@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "replication/machines/digest_call.hpp"
+#include "replication/machines/digest_schedule.hpp"
 #include "replication/machines/local_log.hpp"
 #include "replication/machines/log_effects.hpp"
 #include "replication/machines/machine_retry.hpp"
@@ -13,12 +15,6 @@
 #include "replication/machines/write_credit.hpp"
 
 namespace artillery::replication::machines {
-
-/// What the comparison of digests needs of the machine.
-struct digest_demand {
-  std::uint64_t applies_to = UINT64_MAX;
-  bool wants_digest = false;  ///< of its present state
-};
 
 /// Makes all calls of the machine (L2, L6, L10), and knows its state.
 class applier {
@@ -32,7 +28,10 @@ public:
   // These two need `is_idle()`.
   void sync(const log_step& step) { run({machine_job::kind::sync}, step); }
   void write_snapshot(const local_log& log, const log_step& step);
-  void resume() noexcept;
+  /// That call lets others run beside it.
+  void resume(machine_job::kind of) noexcept;
+  /// Restarts the time limit of that call.
+  void note_progress(machine_job::kind of, time_point now) noexcept;
   /// L7: the chain has `unchecked_position()`, and that of the journal.
   void accept_history() noexcept { is_history_checked_ = true; }
   /// L8: stops the machine, also across restarts, until it starts empty and has loaded a snapshot of another node.
@@ -78,7 +77,10 @@ public:
   /// Returns the lowest index of a snapshot that must now come from another node; 0 if none must.
   [[nodiscard]] std::uint64_t lacks_snapshot(const log_step& step) const noexcept;
 
-  [[nodiscard]] const std::string& problem() const noexcept { return is_stalled() ? stall_ : failure_; }
+  [[nodiscard]] const std::string& problem() const noexcept {
+    if (is_stalled()) return stall_;
+    return is_digest_stuck() && outvoted_at_ == 0 ? hashing_->problem : failure_;
+  }
   void describe(machine_report& into) const;
   void describe(log_status& into) const;
 
@@ -93,11 +95,15 @@ private:
   void note_state(const machine_result& result);
   void note_verdict(std::uint64_t index, local_log& log);
   [[nodiscard]] bool should_load(const local_log& log) const noexcept;
-  [[nodiscard]] bool wants_digest(const local_log& log, const digest_demand& demand,
-                                  const log_step& step) const noexcept;
+  [[nodiscard]] bool is_digest_stuck() const noexcept { return hashing_ && !hashing_->problem.empty(); }
+  [[nodiscard]] bool wants_digest(const local_log& log, const digest_demand& demand, const log_step& step) noexcept;
+  void begin_digest(const log_step& step);
+  void end_digest(const machine_result& result, time_point now);
+  void end_call(const machine_result& result, local_log& log, const log_step& step);
+  void release(machine_job::kind of) noexcept;
   void apply_next(const local_log& log, std::uint64_t last, const log_step& step);
   [[nodiscard]] bool store_history(const history_id& next, const log_step& step);
-  void note_digest(const machine_result& result);
+  void note_digest(std::uint64_t index, const machine_result& result);
   void note_load(std::uint64_t index, local_log& log, const log_step& step);
   void prepare(const std::vector<batch>& batches, const local_log& log);
   void fail(const machine_result& result, local_log& log, time_point now);
@@ -109,6 +115,7 @@ private:
   bool worked_before_load_ = false;
   bool is_state_known_ = false;
   time_point began_at_{};
+  time_point progressed_at_{};
   std::uint64_t applied_ = 0;
   std::uint64_t epoch_ = 0;  // of that entry; 0: not known
   std::optional<std::uint64_t> synced_;
@@ -129,7 +136,9 @@ private:
   std::optional<std::uint64_t> digested_at_;
   std::uint64_t digest_version_ = 0;
   std::vector<state_digest> digests_;
-  time_point digests_at_{};  // if nothing else is to be done
+  digest_schedule schedule_;
+  std::optional<digest_call> hashing_;
+  std::optional<machine_result> failed_digest_;  // takes effect when the call beside it has ended
 
   machine_retry retry_;
   std::optional<snapshot_info> half_loaded_;  // only a load can repair the machine

@@ -159,9 +159,15 @@ void digest_check::judge_contests(const tally& sum, const peer_reports& peers, c
 void digest_check::plan_digests(const tally& sum, const applier& machine, const peer_reports& peers) {
   demand_ = {};
   compares_from_ = machine_report::no_limit;
-  peers.visit_others([&](const node_id&, const machine_report& other, bool) {
+  peers.visit_others([&](const node_id&, const machine_report& other, bool is_replica) {
+    constexpr std::uint64_t millis_max = 86'400'000;  // keeps the multiples of a cost in range
+    if (is_replica && other.can_apply && other.hashes_at != 0) demand_.is_other_hashing = true;
+    if (!has_comparable_digests(other, machine)) return;
     const entry_range uncovered{machine.digests().back().index + 1, machine.applied()};
-    if (uncovered.holds(other.compares_from) && has_comparable_digests(other, machine)) demand_.wants_digest = true;
+    if (uncovered.holds(other.compares_from)) demand_.is_requested = true;
+    const duration cost = std::chrono::milliseconds{std::min(other.digest_millis, millis_max)};
+    demand_.cost_at_others = std::max(demand_.cost_at_others, cost);
+    demand_.others_at = std::max({demand_.others_at, other.hashes_at, other.digests.back().index});
   });
   if (is_confirmed()) return;
   std::optional<std::uint64_t> next;

@@ -144,7 +144,7 @@ struct machine_job {
   enum class kind : std::uint8_t {
     sync,           ///< `sync`, then `last_applied` and `stored_history_id`
     apply,          ///< `entries`; checks the number of results
-    digest,         ///< `digest` and `digest_version`
+    digest,         ///< `digest_version` and `compute_digest`
     store_history,  ///< `history`
     load_snapshot,  ///< checks the stored snapshot, loads it, and continues like `sync`; checks the index
     recover,        ///< `recover_after_exception`; if that returns true, continues like `sync`

@@ -69,10 +69,15 @@ public:
 
   void finished(ticket which, const disk_result& result, const log_context& given);
   void finished(machine_result result, const log_context& given);
-  /// The machine has called `snapshot_writer::resume_applying`.
-  void snapshot_fixed() noexcept {
-    applier_.resume();
+  /// The machine has called `resume_applying` in that job.
+  void resume_applying(machine_job::kind of) noexcept {
+    applier_.resume(of);
     entries_.has_changed = true;
+  }
+  /// The machine has made progress in that job.
+  void machine_progressed(machine_job::kind of, time_point now) noexcept {
+    applier_.note_progress(of, now);
+    mark_all_changed();
   }
 
   // --- the space budget ---

@@ -44,9 +44,11 @@ public:
   virtual void call(ticket which, const endpoint& to, bytes request) = 0;
   /// Jobs run and end in the order of these calls.
   virtual void run(ticket which, disk_job job) = 0;
-  /// At most one runs at a time, beside one `write_snapshot`.
+  /// At most one runs at a time, beside one `write_snapshot` and one `digest` that have resumed applying.
   virtual void run(machine_job job) = 0;
 
+  /// Advisory: asks the digest that has resumed applying to end early.
+  virtual void cancel_digest() {}
   virtual void reply(std::uint64_t caller, bytes answer) = 0;
   virtual void submitted(ticket request, std::error_code error, submit_result result) = 0;
   virtual void trimmed(ticket request, std::error_code error) = 0;

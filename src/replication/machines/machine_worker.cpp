@@ -43,6 +43,21 @@ bool wraps_system_error(const std::exception& error) noexcept {
   }
 }
 
+class running_digest final : public digest_context {
+public:
+  running_digest(std::function<void()> resume, std::function<void()> progress)
+      : resume_{std::move(resume)}, progress_{std::move(progress)} {}
+
+  void resume_applying() override {
+    if (resume_) std::exchange(resume_, nullptr)();
+  }
+  void report_progress() override { progress_(); }
+
+private:
+  std::function<void()> resume_;
+  std::function<void()> progress_;
+};
+
 /// Keeps the first error of a snapshot's file, since the machine may swallow or replace the exception.
 class snapshot_access {
 public:
@@ -156,16 +171,14 @@ void admit_restored_snapshot(state_machine& machine, files& folder) {
 
 }  // namespace
 
-machine_result machine_worker::run(const machine_job& job, const std::function<void()>& resume_applying) {
+machine_result machine_worker::run(const machine_job& job, const std::function<void()>& resume_applying,
+                                   const std::function<void()>& report_progress) {
   machine_result result{.of = job.what};
   try {
     switch (job.what) {
       case machine_job::kind::sync: sync(result); break;
       case machine_job::kind::apply: apply(job, result); break;
-      case machine_job::kind::digest:
-        result.digest = call_machine("digest", [this] { return machine_.digest(); });
-        result.digest_version = call_machine("digest_version", [this] { return machine_.digest_version(); });
-        break;
+      case machine_job::kind::digest: digest(result, resume_applying, report_progress); break;
       case machine_job::kind::store_history: store_history(job.history); break;
       case machine_job::kind::load_snapshot: load_snapshot(result); break;
       case machine_job::kind::recover:
@@ -194,6 +207,21 @@ void machine_worker::sync(machine_result& result) {
 std::optional<history_id> machine_worker::stored_history() {
   const auto text = call_machine("stored_history_id", [this] { return machine_.stored_history_id(); });
   return text ? std::optional{history_id::from_text(*text)} : std::nullopt;
+}
+
+void machine_worker::digest(machine_result& result, const std::function<void()>& resume_applying,
+                            const std::function<void()>& report_progress) {
+  is_digest_cancelled_ = false;
+  const auto progress = [&] {
+    if (is_stopped_ || is_digest_cancelled_)
+      throw std::system_error{std::make_error_code(std::errc::operation_canceled),
+                              "the log no longer needs this digest"};
+    if (report_progress) report_progress();
+  };
+  running_digest context{resume_applying, progress};
+  // The version comes first, since other calls may run after `resume_applying`.
+  result.digest_version = call_machine("digest_version", [this] { return machine_.digest_version(); });
+  result.digest = call_machine("digest", [&] { return machine_.compute_digest(context); });
 }
 
 void machine_worker::store_history(const history_id& id) {

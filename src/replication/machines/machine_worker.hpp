@@ -11,13 +11,17 @@
 
 namespace artillery::replication::machines {
 
-/// Calls the user's machine. One thread may run a `write_snapshot` while another one runs other jobs.
+/// Calls the user's machine. A `write_snapshot` and a `digest` may each run on one thread while another one runs other
+/// jobs.
 class machine_worker {
 public:
   machine_worker(state_machine& machine, files& folder) noexcept : machine_{machine}, folder_{folder} {}
 
   /// Blocks. All errors are in the result. Calls `resume_applying` at most once, and only if the machine does so.
-  [[nodiscard]] machine_result run(const machine_job& job, const std::function<void()>& resume_applying = {});
+  [[nodiscard]] machine_result run(const machine_job& job, const std::function<void()>& resume_applying = {},
+                                   const std::function<void()>& report_progress = {});
+  /// Makes `digest_context::report_progress` throw in the running digest. Any thread may call this.
+  void cancel_digest() noexcept { is_digest_cancelled_ = true; }
   /// From now on, each read or write of a snapshot throws. Any thread may call this.
   void stop() noexcept { is_stopped_ = true; }
   /// Sets a function that gets the size of a snapshot at its start and as it grows. It throws to stop the snapshot.
@@ -26,6 +30,8 @@ public:
 private:
   void sync(machine_result& result);
   [[nodiscard]] std::optional<history_id> stored_history();
+  void digest(machine_result& result, const std::function<void()>& resume_applying,
+              const std::function<void()>& report_progress);
   void store_history(const history_id& id);
   void apply(const machine_job& job, machine_result& result);
   void load_snapshot(machine_result& result);
@@ -35,6 +41,7 @@ private:
   files& folder_;
   std::function<void(std::uint64_t)> expect_room_;
   std::atomic<bool> is_stopped_{false};
+  std::atomic<bool> is_digest_cancelled_{false};
 };
 
 }  // namespace artillery::replication::machines

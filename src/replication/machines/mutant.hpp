@@ -27,6 +27,10 @@ enum class log_mutation : std::uint8_t {
   skips_first_comparison,  ///< L8: a machine serves before its digest was compared
   outvoted_serves,         ///< L8: barriers pass at an outvoted machine
   forgets_verdict,         ///< L8: a restart ends the verdict
+  digest_takes_late_index,  ///< L8: a digest that resumes gets the index at which it ends
+  repairs_during_digest,  ///< L8: loads and recoveries do not wait for a running digest
+  digests_never_rest,  ///< L8: a slow digest is computed at each multiple of the interval
+  digests_meet_by_chance,  ///< L8: each node chooses the indexes of its digests by its own timer
   ignores_digest_version,  ///< L8: digests of different versions are compared
   appends_for_nobody,      ///< L1: entries are sent although no machine can apply them
   resets_before_repair,    ///< L9: a damaged journal is emptied, and then copied

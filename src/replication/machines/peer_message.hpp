@@ -47,6 +47,8 @@ struct machine_report {
   digest_offer offer = digest_offer::none;
   std::uint64_t digest_version = 0;
   std::uint64_t compares_from = no_limit;  ///< it waits for a digest of this index or a later one
+  std::uint64_t hashes_at = 0;             ///< index of the digest that it is computing; 0: none
+  std::uint64_t digest_millis = 0;         ///< see `digest_schedule::cost`
   std::uint64_t outvoted_at = 0;
 };
 

@@ -50,7 +50,8 @@ void peer_reports::follow_view(const log_step& step) {
 
 void peer_reports::ask(peer& whom, const machine_report& own, const log_step& step) const {
   const bool is_outdated = whom.report.state == machine_state::complete && whom.report.checked_in < step.chain.epoch;
-  const bool has_news = whom.told_applied != own.applied || whom.told_state != own.state;
+  const bool has_news = whom.told_applied != own.applied || whom.told_state != own.state ||
+                        (own.digest_millis != 0 && whom.told_hashes_at != own.hashes_at);
   const bool waits = awaited_ != 0 || own.compares_from != machine_report::no_limit;
   duration interval = has_news || is_outdated || whom.is_new || waits ? busy_report_interval : idle_report_interval;
   if (whom.report.allows < awaited_) interval = urgent_report_interval;
@@ -59,6 +60,7 @@ void peer_reports::ask(peer& whom, const machine_report& own, const log_step& st
   whom.asked_at = step.now;
   whom.told_applied = own.applied;
   whom.told_state = own.state;
+  whom.told_hashes_at = own.hashes_at;
   step.out.call(whom.call, whom.who.at, encode_peer_message({.from = own}));
 }
 

@@ -70,6 +70,7 @@ private:
     ticket call = 0;
     time_point asked_at = time_point::min();
     std::uint64_t told_applied = 0;
+    std::uint64_t told_hashes_at = 0;
     machine_state told_state = machine_state::unknown;
   };
 

@@ -63,7 +63,7 @@ void log_workers::run(logs::machine_job job) {
 void log_workers::perform(const logs::machine_job& job) {
   if (on_.ailments.hangs) return modules_.schedule(world_.now() + 100ms, [this, job] { perform(job); });
   const logs::machine_result result = calls_.run(
-      job, [this] { deliver_([](logs::log_core& core, const logs::log_context&) { core.snapshot_fixed(); }); });
+      job, [&] { deliver_([&](logs::log_core& core, const logs::log_context&) { core.resume_applying(job.what); }); });
   if (job.what == logs::machine_job::kind::load_snapshot && !result.error) on_.directory.entries.is_outvoted = false;
   loading_.reset();
   if (!result.error && (job.at.index != 0 || !job.entries.empty())) checks_.on_state(on_, state());

@@ -65,6 +65,7 @@ private:
   void reply(std::uint64_t caller, bytes answer) override { chain_->reply(caller, std::move(answer)); }
   void run(ticket which, machines::disk_job job) override { threads_->run(which, std::move(job)); }
   void run(machines::machine_job job) override { threads_->run(std::move(job)); }
+  void cancel_digest() override { threads_->cancel_digest(); }
   void submitted(ticket request, std::error_code error, submit_result result) override;
   void trimmed(ticket request, std::error_code error) override { trims_.answer(request, error); }
   void barrier_passed(ticket request, std::error_code error, std::uint64_t index) override {

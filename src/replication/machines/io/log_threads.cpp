@@ -1,5 +1,7 @@
 #include "replication/machines/io/log_threads.hpp"
 
+#include <atomic>
+#include <chrono>
 #include <optional>
 #include <system_error>
 #include <utility>
@@ -33,8 +35,19 @@ struct log_threads::workers {
     results->put(
         [kept = std::move(result)](log_core& to, const log_context& at) mutable { to.finished(std::move(kept), at); });
   }
-  void resume() const {
-    results->put([](log_core& to, const log_context& /*at*/) { to.snapshot_fixed(); });
+  void run(const machine_job& job) {
+    const auto resume = [this, of = job.what] {
+      if (of == machine_job::kind::digest) has_digest_resumed = true;
+      results->put([of](log_core& to, const log_context& /*at*/) { to.resume_applying(of); });
+    };
+    time_point reports_at{};
+    const auto progress = [&] {
+      const time_point now = clock::now();
+      if (now < reports_at) return;
+      reports_at = now + std::chrono::milliseconds{50};
+      results->put([of = job.what](log_core& to, const log_context& at) { to.machine_progressed(of, at.now); });
+    };
+    deliver(on_machine->run(job, std::cref(resume), std::cref(progress)));
   }
 
   const std::string path;
@@ -42,6 +55,7 @@ struct log_threads::workers {
   const std::unique_ptr<files> content = path.empty() ? temporary_files() : folder_files(path);
   disk_worker on_disk;
   std::optional<machine_worker> on_machine;
+  std::atomic<bool> has_digest_resumed{false};
   const std::shared_ptr<log_inbox> results;
   std::shared_ptr<machine_space> space;
 };
@@ -63,7 +77,7 @@ log_threads::~log_threads() {
 
 void log_threads::start() {
   disk_.start();
-  if (workers_->on_machine) machine_.start();
+  if (workers_->on_machine) machine_.front().start();
 }
 
 void log_threads::run(ticket which, disk_job job) {
@@ -75,10 +89,8 @@ void log_threads::run(ticket which, disk_job job) {
 
 void log_threads::run(machine_job job) {
   const machine_job::kind what = job.what;
-  std::function<void()> work = [with = workers_, next = std::move(job)] {
-    with->deliver(with->on_machine->run(next, [&with] { with->resume(); }));
-  };
-  if (what != machine_job::kind::write_snapshot) return machine_.add(std::move(work));
+  std::function<void()> work = [with = workers_, next = std::move(job)] { with->run(next); };
+  if (what != machine_job::kind::write_snapshot) return machine_thread().add(std::move(work));
   if (snapshot_.joinable()) snapshot_.join();  // it has delivered its result
   try {
     snapshot_ = std::thread{std::move(work)};
@@ -87,11 +99,26 @@ void log_threads::run(machine_job job) {
   }
 }
 
+net::serial_worker& log_threads::machine_thread() {
+  if (!workers_->has_digest_resumed || !workers_->has_digest_resumed.exchange(false)) return machine_[current_];
+  try {
+    machine_[1 - current_].start();
+  } catch (const std::system_error& /*no_thread*/) {
+    return machine_[current_];  // the job waits for the digest
+  }
+  current_ = 1 - current_;
+  return machine_[current_];
+}
+
+void log_threads::cancel_digest() noexcept {
+  workers_->on_machine->cancel_digest();
+}
+
 void log_threads::stop() noexcept {
   if (workers_ != nullptr) workers_->space->account().close();
   if (workers_ != nullptr && workers_->on_machine) workers_->on_machine->stop();
   disk_.stop();
-  machine_.stop();
+  for (net::serial_worker& each : machine_) each.stop();
   workers_.reset();
 }
 

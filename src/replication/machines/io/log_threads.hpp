@@ -1,5 +1,7 @@
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <memory>
 #include <string>
 #include <thread>
@@ -12,6 +14,7 @@
 namespace artillery::replication::machines {
 
 /// Runs the jobs of a log: one thread has those of the disk, one the machine's, and one a snapshot while it is written.
+/// A digest that resumes applying keeps the machine's thread, and a second one takes over the later jobs.
 /// The results go to the inbox. Thread safety: one call at a time.
 class log_threads {
 public:
@@ -27,15 +30,19 @@ public:
   void start();
   void run(ticket which, disk_job job);
   void run(machine_job job);
+  void cancel_digest() noexcept;
   /// Drops the jobs that have not begun, without waiting. The folder stays locked until the others have ended.
   void stop() noexcept;
 
 private:
   struct workers;
 
+  [[nodiscard]] net::serial_worker& machine_thread();
+
   std::shared_ptr<workers> workers_;  // shared with the jobs; null after `stop`
   net::serial_worker disk_;
-  net::serial_worker machine_;
+  std::array<net::serial_worker, 2> machine_;
+  std::size_t current_ = 0;  // in `machine_`
   std::thread snapshot_;
 };
 
