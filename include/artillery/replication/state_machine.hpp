@@ -35,6 +35,11 @@ public:
   virtual void resume_applying() = 0;
   /// Restarts `log_config::snapshot_timeout`, as `write` does. Call it during long work that writes nothing.
   virtual void report_progress() {}
+  /// Returns the path of a folder that becomes part of the snapshot. It does not exist yet: create it, and fill it with
+  /// files and subfolders before `write_snapshot` returns, as `rocksdb::Checkpoint` does. Hard links avoid a copy. The
+  /// files must never change afterwards. The log syncs them, and later deletes the folder. Symbolic links and special
+  /// files fail the snapshot. Each call returns the same path. You may also call `write`.
+  [[nodiscard]] virtual std::string folder();
 
 protected:
   snapshot_writer() = default;
@@ -55,6 +60,10 @@ public:
   void read_to_file(const std::string& path);
   /// Restarts `log_config::snapshot_timeout`, as `read` does. Call it during long work that reads nothing.
   virtual void report_progress() {}
+  /// Returns the path of the folder with the snapshot's verified files; empty if it has none. It is valid until
+  /// `load_snapshot` returns. Make hard links to files that never change, and copy the others. Do not move, change or
+  /// add files there: after a crash, the same snapshot is loaded again.
+  [[nodiscard]] virtual std::string folder() { return {}; }
 
 protected:
   snapshot_reader() = default;

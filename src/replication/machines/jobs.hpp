@@ -18,10 +18,20 @@ namespace artillery::replication::machines {
 
 struct snapshot_info {
   position at{};
-  std::uint64_t size = 0;  ///< of the file
+  std::uint64_t size = 0;  ///< of the sequence of bytes that is transferred, including the files of its folder
   std::uint32_t checksum = 0;
+  bool has_files = false;  ///< it has a folder, so release 0.3 cannot read it
 
   friend bool operator==(const snapshot_info&, const snapshot_info&) noexcept = default;
+};
+
+/// A snapshot that is being received.
+struct partial_snapshot {
+  snapshot_info of{};
+  /// Where the next piece begins. After a restart or an error it goes back to the last sync, and is below `of.size`.
+  std::uint64_t offset = 0;
+
+  friend bool operator==(const partial_snapshot&, const partial_snapshot&) noexcept = default;
 };
 
 struct versioned_digest {
@@ -55,7 +65,13 @@ struct stored_state {
   std::uint64_t outvoted_at = 0;     ///< see `disk::set_verdict`
   std::optional<versioned_digest> initial{};
   position reached{};  ///< see `disk::set_reached`
+  std::optional<partial_snapshot> partial{};
+  std::uint64_t linked_bytes = 0;  ///< of the snapshot: in hard links to the state machine's files
+  /// Set if this process has verified the whole snapshot while receiving it: the sum of its files' stamps at that time.
+  std::optional<std::uint64_t> verified_stamp{};
 
+  /// Returns the disk space that the snapshot takes.
+  [[nodiscard]] std::uint64_t snapshot_space() const noexcept { return snapshot ? snapshot->size - linked_bytes : 0; }
   /// Returns the entry from which on no damage is known.
   [[nodiscard]] std::uint64_t intact_from() const noexcept { return holes.empty() ? first : holes.back().last + 1; }
 };
@@ -90,13 +106,14 @@ struct trim {
 struct reset {
   position at;
 };
-/// Returns bytes of the snapshot's file.
+/// Returns bytes of the snapshot. Later jobs may overtake `read_piece`, `write_piece` and `erase_partial`, but these
+/// three keep their order.
 struct read_piece {
   std::uint64_t offset = 0;
   std::size_t bytes_max = 0;
 };
-/// Adds to the file that is being received; offset 0 begins it. The last piece checks and syncs it. After an error, the
-/// file is deleted.
+/// Continues `stored_state::partial`; offset 0 replaces it. The last piece checks and syncs it. Damage deletes it, and
+/// so does a lack of space for all that is left. A piece that does not continue it is `errc::invalid_argument`.
 struct write_piece {
   snapshot_info of;
   std::uint64_t offset = 0;
@@ -112,6 +129,7 @@ struct mark_loaded {
 /// Makes the file that the machine has written the snapshot.
 struct accept_written {};
 struct erase_snapshot {};
+struct erase_partial {};
 /// Records the digest before the first entry. A crash may leave none.
 struct set_initial {
   versioned_digest digest;
@@ -129,7 +147,7 @@ struct set_verdict {
 using disk_job =
     std::variant<disk::open, disk::append, disk::read, disk::trim, disk::reset, disk::read_piece, disk::write_piece,
                  disk::accept_received, disk::mark_loaded, disk::accept_written, disk::erase_snapshot, disk::patch,
-                 disk::set_initial, disk::set_verdict, disk::set_reached>;
+                 disk::set_initial, disk::set_verdict, disk::set_reached, disk::erase_partial>;
 
 struct disk_result {
   std::error_code error{};
@@ -155,6 +173,7 @@ struct machine_job {
   std::vector<committed_entry> entries{};
   position at{};
   history_id history{};
+  std::optional<std::uint64_t> verified_stamp{};  ///< of `stored_state`: unchanged files are not read twice
 };
 
 struct machine_result {

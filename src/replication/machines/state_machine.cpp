@@ -1,10 +1,15 @@
 #include "artillery/replication/state_machine.hpp"
 
 #include <array>
+#include <system_error>
 
 // The functions that use real files are in io/user_files.cpp.
 
 namespace artillery::replication {
+
+std::string snapshot_writer::folder() {
+  throw std::system_error{std::make_error_code(std::errc::not_supported), "this snapshot_writer offers no folder"};
+}
 
 std::string snapshot_reader::read_text() {
   std::string text;
