@@ -184,6 +184,13 @@ enum class errc {
   // --- membership, continued ---
   /// This node found no other member within the timeout. It continues to search. `join_remark` names the cause.
   not_joined,
+
+  // --- replicated log: the entry was not appended ---
+  /// The log does not end at `replication::submit_options::after`. Read the newer entries, and decide again.
+  log_moved,
+  /// This node does not lead in the term of the call, or the entry has no term although the log has one.
+  /// `replication::log_status::leader` names the leader.
+  not_leader,
 };
 
 /// Returns the error category of `errc`. The category is named "artillery" and has a message for each code.

@@ -24,6 +24,9 @@ const char* describe_data_model(errc code) noexcept {
       return "the chain's memory limit is reached, and nothing was changed: erase objects, or raise store_bytes_max "
              "(artillery agent --memory-max) at all replicas; `artillery status` names the limit";
     case errc::machine_failed: return "the state machine has failed: see the status of its log";
+    case errc::log_moved: return "the log does not end at the expected index: read the newer entries, and try again";
+    case errc::not_leader:
+      return "this node does not lead the log in that term: use the leader, or get a new term from async_lead";
     case errc::map_full: return "the map of this member would exceed 2 MiB or 32,768 keys: erase some keys";
     case errc::cross_slot:
       return "the cluster has many chains, and this call works only within one slot: give all its keys the same tag, "

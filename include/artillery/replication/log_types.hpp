@@ -47,6 +47,16 @@ struct log_config {
   [[nodiscard]] std::string validate() const;
 };
 
+/// Options of `replicated_log::async_submit`.
+struct submit_options {
+  duration timeout = std::chrono::seconds{5};  ///< time limit of the call; above 0
+  /// Appends the entry only if the log ends at this index, which is 0 for an empty log. Otherwise: `errc::log_moved`.
+  std::optional<std::uint64_t> after{};
+  /// A term that this log object got from `async_lead`; 0: none. Once a log has had a term, every entry needs the
+  /// current one. Otherwise: `errc::not_leader`.
+  std::uint64_t term = 0;
+};
+
 /// Result of `replicated_log::async_submit`.
 struct submit_result {
   std::uint64_t index = 0;  ///< place of the entry in the log, from 1
@@ -90,6 +100,9 @@ struct log_status {
   bool applies_late = false;  ///< its state machine is at least 5 s behind the entries that it knows of
   /// When the last entry of this node timed out, if all have done so for six seconds.
   std::optional<time_point> entries_failed_at{};
+  std::uint64_t term = 0;  ///< newest term that this node knows of; 0: the log has never had a leader
+  /// The node that leads in `term`; nothing if that term has ended. It is advisory: use it to route requests.
+  std::optional<node_id> leader{};
   std::uint64_t snapshot_bytes_sent = 0;      ///< to other nodes, since this log started
   std::uint64_t snapshot_bytes_received = 0;  ///< from other nodes, since this log started
 };

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -90,12 +91,53 @@ public:
   /// Cancellation: all types. An entry that was sent may still be appended.
   template <class Token>
   auto async_submit(bytes entry, duration timeout, Token&& token) {
-    return start<submit_signature>(&start_submit, std::forward<Token>(token), std::move(entry), timeout);
+    return async_submit(std::move(entry), submit_options{.timeout = timeout}, std::forward<Token>(token));
+  }
+  /// Overload with a condition or a term. Further errors: `errc::log_moved`, `errc::not_leader`.
+  /// Any error of an entry ends its term, and so does a cancellation. No later entry is appended without that one.
+  /// A result without a value is no error: the entry is committed, but this node's state machine may still lack it.
+  template <class Token>
+  auto async_submit(bytes entry, submit_options options, Token&& token) {
+    return start<submit_signature>(&start_submit, std::forward<Token>(token), std::move(entry), options);
   }
   /// Overload with a time limit of 5 s.
   template <class Token>
   auto async_submit(bytes entry, Token&& token) {
     return async_submit(std::move(entry), default_timeout, std::forward<Token>(token));
+  }
+
+  /// Makes this node a candidate, and waits without a time limit until it is the log's only writer. Only a complete
+  /// replica becomes the leader, and it never deposes a healthy one. From the first term on, every entry needs a term.
+  /// Completes: when this node's state machine has all entries of earlier terms; at once if this node leads already.
+  /// Signature: void(std::error_code, std::uint64_t), with the term. Terms rise, but are not consecutive.
+  /// Errors: `errc::unsupported_version` (a node runs 0.3 or older), `errc::would_overflow`, `errc::not_running`.
+  /// Cancellation: all types. It withdraws the candidacy.
+  template <class Token>
+  auto async_lead(Token&& token) {
+    return start<index_signature>(&start_lead, std::forward<Token>(token));
+  }
+  /// Waits until this node takes no more entries in `term`, for any reason. Another node may lead before that, so
+  /// reads still need a barrier. Entries that are open get their own results.
+  /// Signature: void(std::error_code). Errors: `errc::would_overflow`, `errc::not_running` (the term has ended, too).
+  /// Cancellation: all types. The term continues.
+  template <class Token>
+  auto async_wait_deposed(std::uint64_t term, Token&& token) {
+    return start<void(std::error_code)>(&start_wait_deposed, std::forward<Token>(token), term);
+  }
+  /// Ends `term` after its open entries; later ones are refused. `successor` leads next if it is a candidate and a
+  /// complete replica. Otherwise any candidate does, and this node only if there is no other.
+  /// Completes: when those entries have their results. It does not wait for the next leader.
+  /// Signature: void(std::error_code).
+  /// Errors: `errc::not_leader` (this node does not hold `term`), `errc::would_overflow`, `errc::not_running`.
+  /// Cancellation: all types. The term still ends.
+  template <class Token>
+  auto async_resign(std::uint64_t term, std::optional<node_id> successor, Token&& token) {
+    return start<void(std::error_code)>(&start_resign, std::forward<Token>(token), term, successor);
+  }
+  /// Overload without a preferred successor.
+  template <class Token>
+  auto async_resign(std::uint64_t term, Token&& token) {
+    return async_resign(term, std::nullopt, std::forward<Token>(token));
   }
 
   /// Waits until this node's machine has every entry that was acknowledged or read anywhere before the call. A read of
@@ -169,8 +211,13 @@ private:
         });
   }
   static void start_run(const driver& self, detail::completion<void(std::error_code)> done);
-  static void start_submit(const driver& self, bytes entry, duration timeout,
+  static void start_submit(const driver& self, bytes entry, submit_options options,
                            detail::completion<submit_signature> done);
+  static void start_lead(const driver& self, detail::completion<index_signature> done);
+  static void start_wait_deposed(const driver& self, std::uint64_t term,
+                                 detail::completion<void(std::error_code)> done);
+  static void start_resign(const driver& self, std::uint64_t term, std::optional<node_id> successor,
+                           detail::completion<void(std::error_code)> done);
   static void start_barrier(const driver& self, duration timeout, detail::completion<index_signature> done);
   static void start_snapshot(const driver& self, detail::completion<index_signature> done);
   static void start_read(const driver& self, std::uint64_t from, std::size_t bytes_max,

@@ -7,6 +7,7 @@
 #include <system_error>
 #include <vector>
 
+#include "artillery/node_id.hpp"
 #include "replication/log_format/batch.hpp"
 
 // The part of the log that the chain holds: its newest batches, as reserved objects. One write and one query are all
@@ -14,13 +15,24 @@
 
 namespace artillery::replication::machines {
 
+/// L11: the newest term of a log. The chain does not record that a leader has resigned or failed.
+struct log_term {
+  std::uint64_t number = 0;     ///< 0: the log has never had one
+  node_id leader{};             ///< none after an adoption
+  std::uint64_t submitter = 0;  ///< the run of the leader's log that holds the term
+
+  friend bool operator==(const log_term&, const log_term&) noexcept = default;
+};
+
 struct window_bounds {
-  position last{};              ///< all 0 if the chain has no log yet
-  std::uint64_t first = 1;      ///< oldest entry in the window
-  std::uint64_t weight = 0;     ///< of its batches
-  std::uint64_t kept_from = 1;  ///< without machines: the user has trimmed the entries before this one
-  bool has_machines = false;    ///< as at the first append
-  std::uint64_t batches = 0;    ///< their number
+  position last{};               ///< all 0 if the chain has no log yet
+  std::uint64_t first = 1;       ///< oldest entry in the window
+  std::uint64_t weight = 0;      ///< of its batches
+  std::uint64_t kept_from = 1;   ///< without machines: the user has trimmed the entries before this one
+  bool has_machines = false;     ///< as at the first append
+  std::uint64_t batches = 0;     ///< their number
+  std::uint64_t adopted_at = 0;  ///< L12: the log began with a state at this index; 0: it began empty
+  log_term term{};
 };
 
 /// The write. The head first erases old batches, also if it then refuses the entries with `errc::busy`.
@@ -40,6 +52,18 @@ struct log_append {
   /// L1: the head takes the entries only if its newest append of this submitter has this number. Otherwise it answers
   /// `errc::future_version`, as release 0.3 always does. 0: no condition. It needs entries, and excludes `kept_from`.
   std::uint64_t after = 0;
+
+  // A head of release 0.3 refuses an append with any of the following: `errc::unsupported_version`.
+
+  /// The head takes the entries only if the log ends at this index. Otherwise it answers `errc::log_moved`.
+  std::optional<std::uint64_t> ends_at{};
+  /// L11: entries and a candidate need the log's newest term here. Otherwise the head answers `errc::not_leader`.
+  std::uint64_t term = 0;
+  /// Begins the next term, with this node as the leader. It counts only in the view `stored_in`, and excludes entries.
+  node_id candidate{};
+  /// L12: a log without entries gets the id `origin.submitter`, and ends at this index. That ends its term. A retry
+  /// with the same id and index succeeds; any other log answers `errc::log_moved`. It excludes entries.
+  std::uint64_t adopted_index = 0;
 };
 
 struct append_outcome {
@@ -48,6 +72,7 @@ struct append_outcome {
   std::string problem{};
   std::uint64_t first = 0;    ///< index of the first entry
   bool checks_order = false;  ///< the head supports `log_append::after`
+  std::uint64_t term = 0;     ///< that a candidate has begun
 };
 
 /// The query. It is a strong read.

@@ -64,19 +64,30 @@ private:
   std::size_t count_;
 };
 
+/// With a term or an adoption, the row has 0 in the place of `first`, and the newer fields after that. Release 0.3
+/// cannot read such a row. So as a head it appends nothing, and cannot drop the term.
 std::optional<machines::window_bounds> take_window_bounds(reader& body) noexcept {
   machines::window_bounds row;
   row.last.log = body.take<std::uint64_t>();
-  for (std::uint64_t* each : {&row.last.epoch, &row.last.index, &row.first, &row.weight, &row.batches, &row.kept_from})
-    *each = body.take_varint();
+  for (std::uint64_t* each : {&row.last.epoch, &row.last.index, &row.first}) *each = body.take_varint();
+  if (row.first == 0) {
+    row.adopted_at = body.take_varint();
+    row.term = {body.take<std::uint64_t>(), body.take_node_id(), body.take<std::uint64_t>()};
+    row.first = body.take_varint();
+  }
+  for (std::uint64_t* each : {&row.weight, &row.batches, &row.kept_from}) *each = body.take_varint();
   row.has_machines = body.take<bool>();
   return body.failed() || row.first == 0 || row.first > row.last.index + 1 ? std::nullopt : std::optional{row};
 }
 
 bytes encode_window_bounds(const machines::window_bounds& bounds, const recent_origins& origins) {
   std::vector<std::byte> row;
-  detail::direct_writer out{row, (9 + 2 * recent_origins::count_max) * varint_size_max};
+  detail::direct_writer out{row, (14 + 2 * recent_origins::count_max) * varint_size_max};
   out.put_u64(bounds.last.log).put_varint(bounds.last.epoch).put_varint(bounds.last.index);
+  if (bounds.term.number != 0 || bounds.adopted_at != 0) {
+    out.put_varint(0).put_varint(bounds.adopted_at).put_u64(bounds.term.number);
+    out.put_u64(bounds.term.leader.high).put_u64(bounds.term.leader.low).put_u64(bounds.term.submitter);
+  }
   out.put_varint(bounds.first).put_varint(bounds.weight).put_varint(bounds.batches).put_varint(bounds.kept_from);
   out.put(static_cast<std::uint8_t>(bounds.has_machines));
   origins.encode(out);
@@ -113,6 +124,33 @@ objection check_log_append(const machines::log_append& plan, const machines::win
   if (plan.packed.size() <= packed_size_max) return {};
   return {errc::too_large, "the entries of one append have " + std::to_string(plan.packed.size()) +
                                " bytes; the limit is " + std::to_string(packed_size_max)};
+}
+
+/// L11: only the holder of the newest term appends entries.
+objection check_term(const machines::log_append& plan, const machines::log_term& newest) {
+  if (plan.term == newest.number && (plan.term == 0 || plan.origin.submitter == newest.submitter)) return {};
+  if (plan.term != 0)
+    return {errc::not_leader, "the term " + std::to_string(plan.term) + " has ended: call async_lead again"};
+  return {
+      errc::not_leader,
+      "the log has had a leader, so each entry needs a term: submit it at the leader, with the term from async_lead"};
+}
+
+objection check_conditions(const machines::log_append& plan, const machines::window_bounds& bounds,
+                           const recent_origins& origins) {
+  if (plan.after != 0 && !origins.contains({plan.origin.submitter, plan.after}))
+    return {errc::future_version, "the head has not taken the previous append: send both again"};
+  if (objection why = check_term(plan, bounds.term)) return why;
+  if (!plan.ends_at || *plan.ends_at == bounds.last.index) return {};
+  return {errc::log_moved, "the log ends at " + std::to_string(bounds.last.index) + ", not at " +
+                               std::to_string(*plan.ends_at) + ": pass a barrier, and decide again"};
+}
+
+/// L11: a compare-and-swap. A force or a restore may lose terms, but its epochs lie above them.
+void begin_term(const machines::log_append& plan, std::uint64_t epoch, machines::log_term& newest) {
+  if (plan.term != newest.number) throw plan_refused{{errc::not_leader, "another term has begun"}};
+  if (plan.stored_in != epoch) throw plan_refused{{errc::busy, "the candidate does not know the newest view"}};
+  newest = {std::max(newest.number + 1, epoch), plan.candidate, plan.origin.submitter};
 }
 
 /// L4. A report of another view may not cover the replicas of this one.
@@ -155,13 +193,32 @@ objection check_store_admits(const bytes& key, const bytes& value, const store& 
   return {errc::store_full, "the store is full. Erase objects, or raise store_bytes_max"};
 }
 
-void put_epoch_start(const machines::batch& first, const store& objects, record& into) {
+void put_epoch_start(std::uint64_t epoch, std::uint64_t first, const store& objects, record& into) {
   bytes key = reserved_key(reserved_kind::epochs);
   const bytes before = objects.fetch(key.text()).value.value_or(bytes{});
   const bytes_view kept = before.view().last(std::min(before.size(), (epoch_starts_max - 1) * epoch_start_size));
   std::vector<std::byte> row{kept.begin(), kept.end()};
-  writer{row}.put(first.last.epoch).put(first.first());
+  writer{row}.put(epoch).put(first);
   put_window_row(std::move(key), bytes::copy(row), into);
+}
+
+/// L12. The adopted state stands for the entries up to its index, all of this epoch.
+void adopt_state(const machines::log_append& plan, const head_state& on, machines::window_bounds& bounds,
+                 record& into) {
+  constexpr std::uint64_t adopted_index_max = std::uint64_t{1} << 62U;
+  if (bounds.adopted_at == plan.adopted_index && bounds.last.log == plan.origin.submitter) return;
+  if (bounds.last.log != 0) {
+    throw plan_refused{{errc::log_moved,
+                        bounds.adopted_at != 0 ? "the log has adopted another state" : "the log has entries already"}};
+  }
+  if (plan.origin.submitter == 0 || plan.adopted_index > adopted_index_max)
+    throw plan_refused{{errc::invalid_argument, "an adoption needs an id, and an index of at most 2^62"}};
+  put_epoch_start(on.next.epoch, 1, on.objects, into);
+  bounds = {.last = {plan.origin.submitter, on.next.epoch, plan.adopted_index},
+            .first = plan.adopted_index + 1,
+            .has_machines = plan.has_machines,
+            .adopted_at = plan.adopted_index,
+            .term = {.number = bounds.term.number}};
 }
 
 objection put_next_batch(const machines::log_append& plan, const head_state& on, machines::window_bounds& bounds,
@@ -176,7 +233,7 @@ objection put_next_batch(const machines::log_append& plan, const head_state& on,
   put_window_row(std::move(key), next->encoded, into);
   // A store may refuse only the first effect of a record.
   std::iter_swap(into.effects.begin(), into.effects.end() - 1);
-  if (previous.epoch != next->last.epoch) put_epoch_start(*next, on.objects, into);
+  if (previous.epoch != next->last.epoch) put_epoch_start(next->last.epoch, next->first(), on.objects, into);
   bounds.last = next->last;
   bounds.weight += next->weight();
   bounds.has_machines = plan.has_machines;
@@ -207,6 +264,12 @@ void look_up_batches(const machines::window_query& asked, const machines::window
   }
 }
 
+/// Whether a head of release 0.3 has met a newer append or a newer row. Only its texts show that.
+bool is_refusal_of_0_3(const objection& why) {
+  return why.text.starts_with("the head's store has lost or damaged the bounds") ||
+         why.text.starts_with("cannot trim the entries before " + std::to_string(extended_append_mark));
+}
+
 }  // namespace
 
 /// Later releases may append fields.
@@ -217,9 +280,16 @@ std::optional<machines::window_bounds> decode_window_bounds(bytes_view in) noexc
 
 machines::append_outcome append_outcome_of(const bytes& outcome) {
   auto decoded = decode_outcome(outcome);
+  if (decoded && decoded->refusal && is_refusal_of_0_3(decoded->refusal)) {
+    return {errc::unsupported_version,
+            "the head runs release 0.3, which has no conditional appends, terms or adoption. Upgrade that node, or "
+            "remove it from the chain"};
+  }
   if (decoded && decoded->refusal) return {decoded->refusal.error, std::move(decoded->refusal.text)};
   if (!decoded || decoded->numbers.empty()) return {errc::outcome_unknown, "the answer of the head is malformed"};
-  return {.first = static_cast<std::uint64_t>(decoded->numbers.front()), .checks_order = decoded->numbers.size() > 1};
+  return {.first = static_cast<std::uint64_t>(decoded->numbers.front()),
+          .checks_order = decoded->numbers.size() > 1,
+          .term = decoded->numbers.size() > 2 ? static_cast<std::uint64_t>(decoded->numbers[2]) : 0};
 }
 
 machines::append_outcome append_outcome_of(std::error_code error) {
@@ -268,20 +338,28 @@ plan_outcome append_to_window(const machines::log_append& plan, const head_state
   const stored row = on.objects.fetch(window_bounds_key);
   reader fields{row.value ? row.value->view() : bytes_view{}};
   auto bounds = row.value ? take_window_bounds(fields) : machines::window_bounds{};
-  if (!bounds) throw_damaged_window("the bounds");
+  if (!bounds) throw_damaged_window("the window's bounds");
   expect_no(check_log_append(plan, *bounds));
   recent_origins origins{fields};
-  if (plan.after != 0 && !origins.contains({plan.origin.submitter, plan.after}))
-    throw plan_refused{{errc::future_version, "the head has not taken the previous append: send both again"}};
+  const bool begins_term = plan.packed.empty() && !plan.candidate.is_none();
+  if (!plan.packed.empty()) {
+    expect_no(check_conditions(plan, *bounds, origins));
+  } else if (begins_term) {
+    begin_term(plan, on.next.epoch, bounds->term);
+  } else if (plan.adopted_index != 0) {
+    adopt_state(plan, on, *bounds, into);
+  }
   constexpr std::size_t usual_effects = 4;
   into.effects.reserve(usual_effects);
   erase_stored_batches(plan, on, *bounds, into);
   plan_outcome outcome{.numbers = {static_cast<std::int64_t>(bounds->last.index + 1), 1}};  // 1: `checks_order`
+  if (begins_term) outcome.numbers.push_back(static_cast<std::int64_t>(bounds->term.number));
   if (!plan.packed.empty()) outcome.refusal = put_next_batch(plan, on, *bounds, into);
   if (!plan.packed.empty() && !outcome.refusal) origins.add(plan.origin);
   const bool trims = !outcome.refusal && plan.kept_from > bounds->kept_from;
   if (trims) bounds->kept_from = plan.kept_from;
-  if (trims || !into.effects.empty()) put_window_row(window_bounds_key, encode_window_bounds(*bounds, origins), into);
+  if (trims || begins_term || !into.effects.empty())
+    put_window_row(window_bounds_key, encode_window_bounds(*bounds, origins), into);
   return outcome;
 }
 

@@ -20,14 +20,14 @@ struct looked_up;
 
 // --- for the log's driver ---
 
-/// Key of the window's bounds. The object is absent until the first entry. Any thread may `try_read` it.
+/// Key of the window's bounds. The object is absent until the first entry or term. Any thread may `try_read` it.
 inline constexpr std::string_view window_bounds_key =
     "\xff\xff"
     "artillery/w";
 [[nodiscard]] std::optional<machines::window_bounds> decode_window_bounds(bytes_view in) noexcept;
 /// Returns the number of its objects: the batches, the bounds, and the starts of the epochs.
 [[nodiscard]] inline std::size_t objects_of_window(const machines::window_bounds& bounds) noexcept {
-  return static_cast<std::size_t>(bounds.batches) + 2;
+  return static_cast<std::size_t>(bounds.batches) + (bounds.last.log == 0 ? 1 : 2);
 }
 
 /// An append is a `write_plan`. These two convert what `client_effects::answer_plan` and `answer` report of it.

@@ -89,6 +89,8 @@ struct plan_outcome {
 
 [[nodiscard]] bytes encode_plan(const write_plan& plan);
 [[nodiscard]] bytes encode_plan(const transaction& plan);
+/// Sent as the `kept_from` of a `log_append` whose newer fields precede its entries. Release 0.3 refuses it.
+inline constexpr std::uint64_t extended_append_mark = 0xf000'0000'0000'0004;
 /// Whether this encoded plan is a `log_append`.
 [[nodiscard]] bool is_log_append(bytes_view plan) noexcept;
 /// Values share the memory of `in`.

@@ -10,12 +10,12 @@ namespace artillery::replication {
 namespace {
 
 /// The errors of an outcome. The position in this list, from 1 on, is the code on the wire.
-constexpr std::array outcome_errors{errc::invalid_argument,      errc::too_large,       errc::invalid_range,
-                                    errc::duplicate_key,         errc::not_a_number,    errc::number_overflow,
-                                    errc::session_ended,         errc::unknown_command, errc::command_failed,
-                                    errc::budget_exceeded,       errc::store_full,      errc::foreign_data,
-                                    errc::invalid_configuration, errc::future_version,  errc::busy,
-                                    errc::unsupported_version,   errc::store_failed,    errc::cross_slot};
+constexpr std::array outcome_errors{
+    errc::invalid_argument,      errc::too_large,       errc::invalid_range, errc::duplicate_key,
+    errc::not_a_number,          errc::number_overflow, errc::session_ended, errc::unknown_command,
+    errc::command_failed,        errc::budget_exceeded, errc::store_full,    errc::foreign_data,
+    errc::invalid_configuration, errc::future_version,  errc::busy,          errc::unsupported_version,
+    errc::store_failed,          errc::cross_slot,      errc::log_moved,     errc::not_leader};
 constexpr std::uint8_t log_append_kind = 9;
 /// `log_append::after` is sent as a `kept_from` beyond any log. So a head of release 0.3 refuses the append by a
 /// record, which holds for all attempts (R10). If it could not decode the plan, the outcome after a failover would be
@@ -144,16 +144,43 @@ bytes plan_with_kind(std::size_t kind, const transaction& plan) {
   return bytes::copy(text);
 }
 
+/// Returns no bytes if release 0.3 can evaluate the append.
+std::vector<std::byte> extension_of(const machines::log_append& plan, std::uint64_t kept_from) {
+  std::vector<std::byte> fields;
+  if (!plan.ends_at && plan.term == 0 && plan.candidate.is_none() && plan.adopted_index == 0) return fields;
+  fields.reserve(6 * varint_size_max);
+  writer out{fields};
+  out.put_varint(kept_from).put_varint(plan.term).put_varint(plan.adopted_index).put(plan.ends_at.has_value());
+  if (plan.ends_at) out.put_varint(*plan.ends_at);
+  out.put(!plan.candidate.is_none());
+  if (!plan.candidate.is_none()) out.put(plan.candidate);
+  return fields;
+}
+
+/// Moves those fields out of `plan.packed`. Returns false if they are malformed.
+bool take_extension(machines::log_append& plan) noexcept {
+  reader in{plan.packed};
+  for (std::uint64_t* each : {&plan.kept_from, &plan.term, &plan.adopted_index}) *each = in.take_varint();
+  if (in.take<bool>()) plan.ends_at = in.take_varint();
+  if (in.take<bool>()) plan.candidate = in.take_node_id();
+  if (in.failed()) return false;
+  plan.packed = plan.packed.slice(plan.packed.size() - in.left());
+  return plan.ends_at || plan.term != 0 || !plan.candidate.is_none() || plan.adopted_index != 0;
+}
+
 /// Copies the entries only once.
 bytes plan_with_kind(std::size_t kind, const machines::log_append& plan) {
+  std::uint64_t kept_from = plan.after == 0 ? plan.kept_from : predecessor_offset + plan.after;
+  const std::vector<std::byte> extension = extension_of(plan, kept_from);
+  if (!extension.empty()) kept_from = extended_append_mark;
   std::vector<std::byte> start;
-  detail::direct_writer out{start, 9 * varint_size_max};
+  detail::direct_writer out{start, 9 * varint_size_max + extension.size()};
   out.put(static_cast<std::uint8_t>(kind)).put(static_cast<std::uint8_t>(plan.has_machines));
-  const std::uint64_t kept_from = plan.after == 0 ? plan.kept_from : predecessor_offset + plan.after;
   for (const std::uint64_t each :
        {plan.log, plan.origin.submitter, plan.origin.number, kept_from, plan.stored, plan.stored_in, plan.kept_weight})
     out.put_varint(each);
-  out.put_varint(plan.packed.size()).finish();
+  out.put_varint(extension.size() + plan.packed.size()).finish();
+  start.insert(start.end(), extension.begin(), extension.end());
   const std::size_t size = start.size() + plan.packed.size();
   bytes_buffer whole{size};
   // With g++ 12, `std::ranges::copy` would copy byte by byte.
@@ -167,6 +194,7 @@ machines::log_append take_log_append(reader& in, const bytes& whole) noexcept {
                               &plan.stored_in, &plan.kept_weight})
     *each = in.take_varint();
   plan.packed = take_slice(in, whole, in.left());
+  if (!plan.packed.empty() && plan.kept_from == extended_append_mark && !take_extension(plan)) in.fail();
   if (!plan.packed.empty() && plan.kept_from > predecessor_offset)
     plan.after = std::exchange(plan.kept_from, 0) - predecessor_offset;
   return plan;

@@ -52,8 +52,9 @@ void replicated_log::start_run(const driver& self, detail::completion<void(std::
   self->run(std::move(done));
 }
 
-void replicated_log::start_submit(const driver& self, bytes entry, duration timeout,
+void replicated_log::start_submit(const driver& self, bytes entry, submit_options options,
                                   detail::completion<submit_signature> done) {
+  const duration timeout = options.timeout;
   if (timeout <= duration{0}) return done(errc::invalid_argument, {.problem = "the timeout must be above 0"});
   self->put({machines::submit_call{std::move(entry), std::move(done)}, timeout});
 }
