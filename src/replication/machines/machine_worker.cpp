@@ -61,7 +61,8 @@ private:
 /// Keeps the first error of a snapshot's file, since the machine may swallow or replace the exception.
 class snapshot_access {
 public:
-  explicit snapshot_access(const std::atomic<bool>& is_stopped) noexcept : is_stopped_{is_stopped} {}
+  snapshot_access(const std::atomic<bool>& is_stopped, const std::function<void()>& report_progress) noexcept
+      : is_stopped_{is_stopped}, report_progress_{report_progress} {}
 
   template <class Use>
   void attempt(const Use& use) {
@@ -73,6 +74,7 @@ public:
       failure_.emplace(current_file_failure());
     }
     if (failure_) throw std::system_error{failure_->code(), failure_->what()};
+    if (report_progress_) report_progress_();
   }
 
   /// Makes a call that contains attempts. Their error takes precedence over its outcome.
@@ -88,6 +90,7 @@ public:
 
 private:
   const std::atomic<bool>& is_stopped_;
+  const std::function<void()>& report_progress_;
   std::optional<job_failure> failure_;
 };
 
@@ -105,6 +108,9 @@ public:
   }
   void resume_applying() override {
     if (resume_) std::exchange(resume_, nullptr)();
+  }
+  void report_progress() override {
+    access_.attempt([] {});
   }
 
 private:
@@ -132,6 +138,9 @@ public:
       filled += count;
     } while (filled < into.size());
     return filled;
+  }
+  void report_progress() override {
+    access_.attempt([] {});
   }
   void check_rest() {
     while (!check_.is_complete()) access_.attempt([this] { fetch(); });
@@ -180,14 +189,14 @@ machine_result machine_worker::run(const machine_job& job, const std::function<v
       case machine_job::kind::apply: apply(job, result); break;
       case machine_job::kind::digest: digest(result, resume_applying, report_progress); break;
       case machine_job::kind::store_history: store_history(job.history); break;
-      case machine_job::kind::load_snapshot: load_snapshot(result); break;
+      case machine_job::kind::load_snapshot: load_snapshot(result, report_progress); break;
       case machine_job::kind::recover:
         result.has_recovered =
             call_machine("recover_after_exception", [this] { return machine_.recover_after_exception(); }) ||
             mutant(log_mutation::continues_unrecovered);
         if (result.has_recovered) sync(result);
         break;
-      case machine_job::kind::write_snapshot: write_snapshot(job.at, resume_applying); break;
+      case machine_job::kind::write_snapshot: write_snapshot(job.at, resume_applying, report_progress); break;
     }
   } catch (const std::exception& error) {
     const job_failure failed = current_file_failure();
@@ -247,11 +256,11 @@ void machine_worker::apply(const machine_job& job, machine_result& result) {
   result.last_applied = job.entries.back().index;
 }
 
-void machine_worker::load_snapshot(machine_result& result) {
+void machine_worker::load_snapshot(machine_result& result, const std::function<void()>& report_progress) {
   const std::string name = snapshot_name(has_file(folder_, snapshot_names::unloaded));
   const std::optional<snapshot_info> info = read_snapshot_info(folder_, name);
   if (!info) throw damaged_snapshot(folder_, name);
-  snapshot_access access{is_stopped_};
+  snapshot_access access{is_stopped_, report_progress};
   access.supervise([&] { file_snapshot_reader{folder_, name, *info, access}.check_rest(); });
   if (has_file(folder_, snapshot_names::restored)) admit_restored_snapshot(machine_, folder_);
   file_snapshot_reader in{folder_, name, *info, access};
@@ -271,10 +280,11 @@ void machine_worker::load_snapshot(machine_result& result) {
   }
 }
 
-void machine_worker::write_snapshot(const position& at, const std::function<void()>& resume_applying) {
+void machine_worker::write_snapshot(const position& at, const std::function<void()>& resume_applying,
+                                    const std::function<void()>& report_progress) {
   try {
     snapshot_output file{folder_, at, expect_room_};
-    snapshot_access access{is_stopped_};
+    snapshot_access access{is_stopped_, report_progress};
     file_snapshot_writer out{file, access, resume_applying};
     access.supervise([&] { call_machine("write_snapshot", [&] { machine_.write_snapshot(out); }); });
     file.finish();

@@ -34,8 +34,9 @@ private:
               const std::function<void()>& report_progress);
   void store_history(const history_id& id);
   void apply(const machine_job& job, machine_result& result);
-  void load_snapshot(machine_result& result);
-  void write_snapshot(const position& at, const std::function<void()>& resume_applying);
+  void load_snapshot(machine_result& result, const std::function<void()>& report_progress);
+  void write_snapshot(const position& at, const std::function<void()>& resume_applying,
+                      const std::function<void()>& report_progress);
 
   state_machine& machine_;
   files& folder_;
