@@ -74,7 +74,7 @@ void core::receive(const connection& from, const bytes& frame, const step_contex
     outgoing_link* link = opened(from.number);
     if (link == nullptr || !link->open()) upkeep_.note_change();
     if (link == nullptr) detector_.paths().receive(from.number, frame, step);
-    if (link == nullptr) return calls_.receive(from, frame, step);  // or closed by this side, with frames in flight
+    if (link == nullptr) return calls_.receive(from, frame, caller_step::of(step));  // or closed by this side
     link->heard(step.now);
     if (!link->open()) return welcomed(*link, from.certified, frame, step);
   } else if (links_.heard(from.number, step.now) == nullptr) {
@@ -498,7 +498,9 @@ void core::poll_lease_wait(const replica_step& step) {
 // --- the replicated log ---
 
 void core::call(request_id request, const endpoint& to, bytes payload, const step_context& given) {
-  calls_.call(request, to, std::move(payload), links_, make_step(given));
+  calls_.call(
+      request, to, std::move(payload), [this] { return links_.take_stream_number(); },
+      caller_step::of(make_step(given)));
 }
 
 void core::reply(std::uint64_t caller, bytes answer, const step_context& given) {
@@ -607,7 +609,7 @@ void core::expire(const step_context& given) {
   poll_space(step);
   reads_.expire(step);
   attached_.poll(ledger_, step);
-  calls_.expire(step);
+  calls_.expire(caller_step::of(step));
   callers_.expire(step);
 }
 
@@ -799,7 +801,7 @@ void core::forget_view(const step_context& given) {
   }
   close_member_links(step);
   while (links_.accepted().size() != 0) drop(connection::stream(links_.accepted().begin()->key), step);
-  calls_.close_all(step);
+  calls_.close_all(caller_step::of(step));
   callers_.close_all(step);
   place_.forget_view();
   authority_.forget_view();
@@ -1301,7 +1303,7 @@ void core::link(const connection& which, link_state state, const step_context& g
     if (state == link_state::up && !which.outgoing()) links_.await_hello(which.number, step.now, which.peer);
     if (state == link_state::down) forget_accepted(which.number, step);
     if (accepted_link* const peer = links_.find(which.number)) peer->is_congested = state == link_state::congested;
-    calls_.link_changed(which.number, state, step);
+    calls_.link_changed(which.number, state, caller_step::of(step));
     detector_.paths().link_changed(which.number, state, step);
     return feeds_.link_changed(which.number, state);
   }

@@ -10,6 +10,7 @@
 #include "artillery/effects.hpp"
 #include "artillery/replication/store.hpp"
 #include "artillery/replication/types.hpp"
+#include "replication/chain/call_effects.hpp"
 #include "replication/chain/durability.hpp"
 #include "replication/log_format/window.hpp"
 #include "replication/model/query.hpp"
@@ -36,7 +37,7 @@ struct copy_request {
 };
 
 /// Receives the effects of a replica's core.
-class core_effects : public effects<event> {
+class core_effects : public effects<event>, public call_effects {
 public:
   /// Reports the outcome of `core::read`. On an error, ignore the result.
   virtual void answer(request_id request, std::error_code error, const read_result& result) = 0;
@@ -67,8 +68,6 @@ public:
                              const std::optional<machines::batch>& /*appended*/) {}
   /// Only while a log is attached: another node calls. `core::reply` follows as a later input. `caller` is never 0.
   virtual void called(std::uint64_t /*caller*/, const bytes& /*request*/) {}
-  /// Reports the outcome of `core::call`.
-  virtual void call_ended(request_id /*request*/, std::error_code /*error*/, const bytes& /*answer*/) {}
   /// Logs a warning.
   virtual void warn(const std::string& /*text*/) {}
   /// Returns the time at this call. The last step of a strong read must not use a time sampled before the read.

@@ -105,6 +105,8 @@ struct log_status {
   std::optional<node_id> leader{};
   std::uint64_t snapshot_bytes_sent = 0;      ///< to other nodes, since this log started
   std::uint64_t snapshot_bytes_received = 0;  ///< from other nodes, since this log started
+  /// Whether this node has `expect` 0. It never counts as a copy, so `complete` only means that its log works.
+  bool is_follower = false;
 };
 
 /// Returns the name of an enumerator.

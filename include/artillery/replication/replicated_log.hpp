@@ -37,6 +37,9 @@ using entries_signature = void(std::error_code, std::vector<committed_entry>);
 /// Give each node of the chain one such object: all with a machine, or all without. It keeps its files in the directory
 /// of its node or replica, and uses their keys and log sink. Calls wait until the log runs and the chain serves.
 ///
+/// At a node with `expect` 0, the log is a *follower*: it applies all entries, but never counts as a copy, and never
+/// leads. The writes of other nodes do not wait for it. With certificates, it needs the role `replica`.
+///
 /// Thread safety: as for `replica`. Lifetime: the machine must outlive this object. The destructor cancels all
 /// operations, and waits for a call of the machine or a write of its files that is in progress. The node or replica
 /// may end first. It takes another log only after this one is destroyed.
@@ -158,6 +161,21 @@ public:
   /// Passes the barrier without waiting, on any thread. False means "not now": use `async_barrier`.
   [[nodiscard]] bool try_barrier() const;
 
+  /// Waits until this node's state machine has applied the entry with this index; without one, until `async_read` has
+  /// it. Pass a `submit_result::index` of any node to read that write here. Unlike a barrier, it sends no message.
+  /// Signature: void(std::error_code, std::uint64_t), with the index of the newest applied entry.
+  /// Errors: those of `async_barrier`. `errc::timed_out` also if the log does not grow to this index in time.
+  /// Cancellation: all types.
+  template <class Token>
+  auto async_wait_applied(std::uint64_t index, duration timeout, Token&& token) {
+    return start<index_signature>(&start_wait_applied, std::forward<Token>(token), index, timeout);
+  }
+  /// Overload with a time limit of 5 s.
+  template <class Token>
+  auto async_wait_applied(std::uint64_t index, Token&& token) {
+    return async_wait_applied(index, default_timeout, std::forward<Token>(token));
+  }
+
   /// Returns the entries from an index on, at least one, until they exceed `bytes_max` (default: 1 MiB). It waits for
   /// them without a time limit, so a loop follows the log. Index 0 stands for the oldest entry.
   /// Signature: void(std::error_code, std::vector<committed_entry>).
@@ -218,6 +236,8 @@ private:
                                  detail::completion<void(std::error_code)> done);
   static void start_resign(const driver& self, std::uint64_t term, std::optional<node_id> successor,
                            detail::completion<void(std::error_code)> done);
+  static void start_wait_applied(const driver& self, std::uint64_t index, duration timeout,
+                                 detail::completion<index_signature> done);
   static void start_barrier(const driver& self, duration timeout, detail::completion<index_signature> done);
   static void start_snapshot(const driver& self, detail::completion<index_signature> done);
   static void start_read(const driver& self, std::uint64_t from, std::size_t bytes_max,

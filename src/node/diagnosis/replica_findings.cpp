@@ -98,6 +98,8 @@ void examine_own_log(const examined_replica& own, const peer_lookup& peers, cons
   if (log != nullptr && is_broken(log->state)) {
     finding& broken = found.all.emplace_back(
         broken_machine_finding({own.node, log->state, log->applied, log->problem}, peers.name_of(own.node)));
+    if (log->is_follower)
+      broken.cause = peers.name_of(own.node) + " no longer follows the replicated log: " + log->problem;
     broken.stops_reads = true;
     broken.forbids_stop = is_listed;
     return;

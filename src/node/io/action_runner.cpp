@@ -277,6 +277,7 @@ void action_runner::perform(action::serve_calls& what) {
   if (reads == read_routing::own_replica && what.uses_own_replica) targets.own = modules_.replica;
   if (reads == read_routing::round_robin) targets.reads = replication::routing::round_robin();
   targets.client = modules_.client();
+  if (modules_.log_port != nullptr) replication::embedding::connect_log(modules_.log_port, *targets.client);
   net::submit(modules_.calls, [targets = std::move(targets)](call_table& table) { table.serve(targets); });
 }
 

@@ -72,6 +72,7 @@ node_impl::~node_impl() {
   }
   const std::error_code aborted = asio::error::operation_aborted;
   if (run_done_) run_done_(stopped_by_);
+  if (modules_.log_port != nullptr) replication::embedding::end_log(*modules_.log_port, aborted);
   net::submit(modules_.calls, [aborted](call_table& table) { table.close(aborted); });
 }
 
@@ -120,6 +121,7 @@ void node_impl::come_up(std::optional<discovery::event> first_discovery) {
     snapshot_.membership = membership_at;
     snapshot_.replication = facts.replica_at;
   }
+  if (modules_.log_port != nullptr) replication::embedding::open_log(*modules_.log_port, config.id, membership_at);
   publish(node_started{config.id, membership_at, facts.replica_at});
   modules_.log(log_level::info, "up: membership at " + to_string(membership_at) +
                                     (config.expect == 0 ? "" : ", replication at " + to_string(facts.replica_at)));
@@ -170,6 +172,7 @@ void node_impl::stop(std::error_code why) {
   set_remark("not running");
   const std::error_code end = why ? why : make_error_code(asio::error::operation_aborted);
   if (modules_.replica != nullptr) replication::embedding::end_log(*modules_.replica, end);
+  if (modules_.log_port != nullptr) replication::embedding::end_log(*modules_.log_port, end);
   if (modules_.cluster) membership::embedding::end_sharing(*modules_.cluster, end);
   events_.close(end);
   plain_calls_.close(end);

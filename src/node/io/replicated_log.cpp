@@ -11,14 +11,29 @@
 namespace artillery {
 namespace {
 
+std::string objection_to_log(const detail::node_modules& modules) {
+  const node_config& config = modules.config;
+  if (!modules.problem.empty()) return "the node's configuration is invalid: " + modules.problem;
+  if (modules.chains != nullptr)
+    return "a replicated_log needs one chain with its own voters: leave `node_config::chains` unset";
+  if (modules.replica != nullptr) return {};
+  if (!config.needs_chain) return "a replicated_log needs a chain: leave `node_config::needs_chain` true";
+  // The replicas check this, too.
+  const std::string of_role = replication::embedding::objection_to_voting(config.keys.get(), config.cluster);
+  if (of_role.empty()) return {};
+  return "a replicated_log copies the whole state, so it needs the role `replica`, also with `expect` 0: " + of_role;
+}
+
 replication::log_host host_of_node(const detail::node_modules& modules) {
-  std::string problem = "a replicated_log needs a node with a replica: set `node_config::expect` to at least 1";
-  if (!modules.role_warning.empty()) problem = "a replicated_log needs a node with a replica: " + modules.role_warning;
-  if (!modules.problem.empty()) problem = "the node's configuration is invalid: " + modules.problem;
-  if (modules.chains == nullptr)
-    return {modules.executor, modules.config.log, modules.replica.get(), modules.calls, std::move(problem)};
-  return {modules.executor, modules.config.log, nullptr, nullptr,
-          "a replicated_log needs one chain with its own voters: leave `node_config::chains` unset"};
+  const node_config& config = modules.config;
+  replication::log_host host{.executor = modules.executor, .log = config.log, .problem = objection_to_log(modules)};
+  if (!host.problem.empty()) return host;
+  host.own = modules.replica.get();
+  host.calls = modules.calls;
+  host.port = modules.log_port;
+  host.strand = modules.calls->executor().for_sharing();
+  if (!config.directory.empty() && config.store_objects) host.directory = config.directory + "/chain";
+  return host;
 }
 
 detail::node_observers::log_source source_of(const std::weak_ptr<replication::log_driver>& log) {

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "base/deadline.hpp"
+#include "replication/chain/links.hpp"
+#include "replication/replica_step.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -13,60 +15,71 @@ constexpr duration call_stream_idle_max = std::chrono::seconds{10};
 constexpr duration caller_silence_max = std::chrono::seconds{30};
 constexpr std::size_t call_streams_max = 256;
 
-std::error_code check_callee(const connection& from, const bytes& message, const replica_step& step) {
+std::error_code check_callee(const connection& from, const bytes& message, const caller_step& step) {
   std::error_code error;
   const auto peer = decode_welcome(message, step.cluster, error);
   if (!peer) return error;
-  if (peer->chain != step.config.chain || !may_be_replica(from.certified, peer->from.node)) return errc::not_serving;
+  if (peer->chain != step.chain || !may_be_replica(from.certified, peer->from.node)) return errc::not_serving;
   if (peer->speaks < stream_version_with_calls) return errc::unsupported_version;
   return to_error(peer->status);
 }
 
-std::optional<call_message> take_call(const bytes& message, const replica_step& step) {
+std::optional<call_message> take_call(const bytes& message, std::uint64_t& malformed) {
   const auto header = decode_header(message);
   auto found = header && header->kind == frame_kind::call ? decode_call(message) : std::nullopt;
-  if (!found) ++step.counters.malformed;
+  if (!found) ++malformed;
   return found;
+}
+
+void send_request(std::uint64_t stream, bytes request, const caller_step& step) {
+  encode(step.scratch, step.epoch, call_message{.payload = std::move(request)});
+  step.out.send(connection::stream(stream), step.scratch.header, step.scratch.body);
 }
 
 }  // namespace
 
 // --- the caller ---
 
-void outgoing_calls::call(request_id which, const endpoint& to, bytes request, link_table& links,
-                          const replica_step& step) {
-  if (step.place.view().epoch == 0) return step.out.call_ended(which, errc::not_serving, {});
-  if (request.size() > call_size_max) return step.out.call_ended(which, errc::too_large, {});
+caller_step caller_step::of(const replica_step& step) noexcept {
+  return {step.now,          step.out,          step.out,
+          step.cluster,      step.config.chain, step.place.view().epoch,
+          step.place.self(), step.scratch,      step.counters.malformed};
+}
+
+void outgoing_calls::call(request_id which, const endpoint& to, bytes request,
+                          const std::function<std::uint64_t()>& new_stream, const caller_step& step) {
+  if (step.epoch == 0) return step.results.call_ended(which, errc::not_serving, {});
+  if (request.size() > call_size_max) return step.results.call_ended(which, errc::too_large, {});
   for (auto& [number, each] : streams_) {
     if (each.call || each.to != to) continue;
     each.call = which;
     each.ends_at = step.now + node_call_timeout;
-    return step.send(number, call_message{.payload = std::move(request)});
+    return send_request(number, std::move(request), step);
   }
-  if (streams_.size() == call_streams_max) return step.out.call_ended(which, errc::busy, {});
-  const std::uint64_t number = links.take_stream_number();
+  if (streams_.size() == call_streams_max) return step.results.call_ended(which, errc::busy, {});
+  const std::uint64_t number = new_stream();
   streams_.emplace(number, call_stream{to, which, std::move(request), step.now + node_call_timeout});
   step.out.open(number, to);
 }
 
-void outgoing_calls::receive(const connection& from, const bytes& message, const replica_step& step) {
+void outgoing_calls::receive(const connection& from, const bytes& message, const caller_step& step) {
   const auto found = streams_.find(from.number);
   if (found == streams_.end()) return;
   call_stream& stream = found->second;
   if (stream.unsent) {
     if (const std::error_code error = check_callee(from, message, step)) return close(found, error, step);
     stream.ends_at = step.now + node_call_timeout;
-    return step.send(from.number, call_message{.payload = *std::exchange(stream.unsent, std::nullopt)});
+    return send_request(from.number, *std::exchange(stream.unsent, std::nullopt), step);
   }
-  const auto answer = take_call(message, step);
+  const auto answer = take_call(message, step.malformed);
   if (!answer || !stream.call) return close(found, errc::malformed, step);
   stream.ends_at = step.now + call_stream_idle_max;
   const std::error_code error =
       answer->status == reply_status::not_serving ? make_error_code(errc::not_running) : to_error(answer->status);
-  step.out.call_ended(*std::exchange(stream.call, std::nullopt), error, answer->payload);
+  step.results.call_ended(*std::exchange(stream.call, std::nullopt), error, answer->payload);
 }
 
-void outgoing_calls::link_changed(std::uint64_t stream, link_state state, const replica_step& step) {
+void outgoing_calls::link_changed(std::uint64_t stream, link_state state, const caller_step& step) {
   const auto found = streams_.find(stream);
   if (found == streams_.end()) return;
   if (state == link_state::down) {
@@ -74,9 +87,8 @@ void outgoing_calls::link_changed(std::uint64_t stream, link_state state, const 
     return forget(found, std::make_error_code(why), step);
   }
   if (state != link_state::up) return;
-  encode(step.scratch, step.cluster,
-         hello{.chain = step.config.chain, .epoch = step.place.view().epoch, .from = step.place.self()});
-  step.send_encoded(stream);
+  encode(step.scratch, step.cluster, hello{.chain = step.chain, .epoch = step.epoch, .from = step.self});
+  step.out.send(connection::stream(stream), step.scratch.header, step.scratch.body);
 }
 
 void outgoing_calls::note_progress(std::uint64_t stream, time_point now) noexcept {
@@ -84,11 +96,11 @@ void outgoing_calls::note_progress(std::uint64_t stream, time_point now) noexcep
   if (found != streams_.end() && found->second.call) found->second.ends_at = now + node_call_timeout;
 }
 
-void outgoing_calls::close_all(const replica_step& step) {
+void outgoing_calls::close_all(const caller_step& step) {
   while (!streams_.empty()) close(streams_.begin(), errc::not_serving, step);
 }
 
-void outgoing_calls::expire(const replica_step& step) {
+void outgoing_calls::expire(const caller_step& step) {
   for (auto next = streams_.begin(); next != streams_.end();) {
     const auto each = next++;
     if (each->second.ends_at <= step.now) close(each, errc::timed_out, step);
@@ -107,15 +119,15 @@ void outgoing_calls::hash(detail::state_hash& into, time_point now) const {
     into.add_name(number).add(each.to).add(each.call.has_value()).add(each.unsent.has_value()).add(each.ends_at, now);
 }
 
-void outgoing_calls::close(stream_map::iterator which, std::error_code why, const replica_step& step) {
+void outgoing_calls::close(stream_map::iterator which, std::error_code why, const caller_step& step) {
   step.out.close(which->first);
   forget(which, why, step);
 }
 
-void outgoing_calls::forget(stream_map::iterator which, std::error_code why, const replica_step& step) {
+void outgoing_calls::forget(stream_map::iterator which, std::error_code why, const caller_step& step) {
   const std::optional<request_id> open = which->second.call;
   streams_.erase(which);
-  if (open) step.out.call_ended(*open, why, {});
+  if (open) step.results.call_ended(*open, why, {});
 }
 
 // --- the callee ---
@@ -131,7 +143,7 @@ void incoming_calls::accept(std::uint64_t stream, const replica_step& step) {
 void incoming_calls::receive(std::uint64_t stream, const bytes& message, bool has_log, const replica_step& step) {
   const auto found = streams_.find(stream);
   if (found == streams_.end()) return;
-  const auto request = take_call(message, step);
+  const auto request = take_call(message, step.counters.malformed);
   if (!request || request->status != reply_status::ok || found->second.caller != 0) {
     streams_.erase(found);
     return step.out.close(stream);

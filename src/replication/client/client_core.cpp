@@ -76,6 +76,7 @@ void client_core::stop(time_point now, client_effects& out) {
                 out);
   }
   session_.close();
+  log_calls_.close_all(log_call_step(now, out));
   for (client_peer& each : peers_) each.link.close(now, random_, out);
   running_ = false;
 }
@@ -168,6 +169,27 @@ void client_core::cancel(request_id request, time_point now, client_effects& out
   pump(now, out);
 }
 
+// --- calls of a replicated log ---
+
+caller_step client_core::log_call_step(time_point now, client_effects& out) noexcept {
+  return {now, out, out, cluster_, config_.chain, view().epoch, {log_node_, 0}, log_frame_, counters_.malformed};
+}
+
+void client_core::call_log(request_id request, const node_id& from, const endpoint& to, bytes payload, time_point now,
+                           client_effects& out) {
+  log_node_ = from;
+  log_calls_.call(
+      request, to, std::move(payload), [this] { return peers_.take_stream_number(); }, log_call_step(now, out));
+}
+
+/// The log needs each new view, although no read or write may fail.
+void client_core::log_answered(const connection& from, const bytes& frame, time_point now, client_effects& out) {
+  const auto header = decode_header(frame);
+  if (header && header->kind == frame_kind::call && header->epoch != view().epoch)
+    peers_.doubt_view(config_.retry_min, now, out);
+  log_calls_.receive(from, frame, log_call_step(now, out));
+}
+
 // --- links ---
 
 /// Whether a silent link is probed. If only polls wait, the other links are left alone.
@@ -187,7 +209,7 @@ void client_core::tend(client_peer& which, time_point now, client_effects& out) 
 
 void client_core::link(const connection& which, link_state state, time_point now, client_effects& out) {
   client_peer* at = peers_.find(which.number);
-  if (at == nullptr) return;
+  if (at == nullptr) return log_calls_.link_changed(which.number, state, log_call_step(now, out));
   switch (state) {
     case link_state::up:
       at->link.connected(now);
@@ -225,6 +247,7 @@ void client_core::malformed(client_peer& which, time_point now, client_effects& 
 
 void client_core::receive(const connection& from, const bytes& frame, time_point now, client_effects& out) {
   client_peer* at = peers_.find(from.number);
+  if (at == nullptr && log_calls_.has(from.number)) return log_answered(from, frame, now, out);
   if (at == nullptr) return;  // closed by this side: ignore frames that were still in flight
   at->link.heard(now);
   if (!at->link.open()) return welcomed(*at, from.certified, frame, now, out);
@@ -247,6 +270,7 @@ void client_core::receive(const connection& from, const bytes& frame, time_point
 
 void client_core::transfer(const connection& which, artillery::transfer what, time_point now, client_effects& out) {
   client_peer* const at = peers_.find(which.number);
+  log_calls_.note_progress(which.number, now);
   if (at == nullptr || mutant(mutation::long_frames_are_silence)) return;
   at->link.heard(now);
   if (what != artillery::transfer::arriving || !at->link.open()) return;
@@ -743,6 +767,7 @@ void client_core::expire(time_point now, client_effects& out) {
   while (client_request* const op = requests_.take_due(now)) act(*op, now, out);
   if (needs_writer() && write_router_.choose_relay(peers_, config_, now)) unpark(now, out);
   session_.expire(requests_, now);
+  log_calls_.expire(log_call_step(now, out));
   pump(now, out);
   // Operations that were just sent wait on links that may have been silent for long. Their probes are due now.
   // Closing a link sends its operations to other links, also to those that this pass has already visited.
@@ -793,6 +818,7 @@ std::optional<time_point> client_core::next_deadline() const {
   }
   consider(peers_.asks_again_at(config_.retry_max));
   consider(requests_.next_deadline());
+  if (!log_calls_.empty()) consider(log_calls_.next_deadline());
   consider(session_.next_deadline(requests_, can_write()));
   if (needs_writer()) consider(write_router_.next_deadline(peers_, config_));
   return next;
@@ -841,6 +867,7 @@ std::uint64_t client_core::hash(time_point now) const {
   session_.hash(into, now);
   read_router_.hash(into, now);
   write_router_.hash(into, now);
+  if (!log_calls_.empty()) log_calls_.hash(into, now);
   return into.value();
 }
 

@@ -12,6 +12,7 @@
 #include "artillery/replication/options.hpp"
 #include "artillery/replication/types.hpp"
 #include "base/random.hpp"
+#include "replication/chain/node_calls.hpp"
 #include "replication/client/peer_table.hpp"
 #include "replication/client/read_router.hpp"
 #include "replication/client/request_queue.hpp"
@@ -28,7 +29,7 @@ namespace artillery::replication {
 inline constexpr request_id session_request = static_cast<request_id>(-1);
 
 /// Receives the effects of a client's core.
-class client_effects : public network_effects {
+class client_effects : public network_effects, public call_effects {
 public:
   /// Reports the outcome of a read. On an error, ignore the result.
   virtual void answer(request_id request, std::error_code error, const read_result& result) = 0;
@@ -79,6 +80,9 @@ public:
              const session_token& after, std::optional<time_point> deadline, time_point now, client_effects& out);
   void execute(request_id request, bytes plan, acknowledgement ack, std::optional<time_point> deadline, time_point now,
                client_effects& out);
+  /// Like `core::call`, for the log of a node without a replica. It cannot be cancelled.
+  void call_log(request_id request, const node_id& from, const endpoint& to, bytes payload, time_point now,
+                client_effects& out);
   /// Cancels a call: no answer follows. A write that was sent may still happen.
   void cancel(request_id request, time_point now, client_effects& out);
   /// Gives up all calls (`timed_out` or `outcome_unknown`), ends the session if there is one, and closes all links.
@@ -114,6 +118,9 @@ private:
   void drop(client_peer& which, time_point now, client_effects& out);
   void malformed(client_peer& which, time_point now, client_effects& out);
   void welcomed(client_peer& which, const certified_peer& by, const bytes& frame, time_point now, client_effects& out);
+
+  [[nodiscard]] caller_step log_call_step(time_point now, client_effects& out) noexcept;
+  void log_answered(const connection& from, const bytes& frame, time_point now, client_effects& out);
 
   void settings_told(client_peer& by, const bytes& frame, time_point now, client_effects& out);
   void note_difference(const settings_difference& what, const endpoint& who, client_effects& out);
@@ -172,6 +179,9 @@ private:
   timeout_streak read_timeouts_;  // of strong reads, which need a lease, unlike writes
   timeout_streak write_timeouts_;
   write_router write_router_;
+  outgoing_calls log_calls_;
+  node_id log_node_;
+  replication::frame log_frame_;
 
   std::vector<settings_difference> differences_;  // already reported
   std::string other_cluster_;

@@ -49,9 +49,8 @@ bool peer_table::finds_only_other_clusters() const noexcept {
 }
 
 void peer_table::connect(client_peer& to, time_point now, network_effects& out) {
-  to.link.connect(next_stream_, now, out);
+  to.link.connect(take_stream_number(), now, out);
   to.stream = {};
-  next_stream_ += 2;
 }
 
 void peer_table::greet(const client_peer& to, std::uint32_t cluster, const hello& message, network_effects& out) {

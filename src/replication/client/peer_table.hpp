@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "artillery/clock.hpp"
@@ -66,6 +67,7 @@ public:
   }
   [[nodiscard]] const client_peer* head() const noexcept { return has_view() ? &peers_.front() : nullptr; }
   [[nodiscard]] client_peer* find(std::uint64_t stream) noexcept;
+  [[nodiscard]] std::uint64_t take_stream_number() noexcept { return std::exchange(next_stream_, next_stream_ + 2); }
   [[nodiscard]] const client_peer* find(const endpoint& address) const noexcept;
   [[nodiscard]] bool is_idle_contact(const client_peer& which) const noexcept;
   [[nodiscard]] bool finds_only_other_clusters() const noexcept;

@@ -18,6 +18,13 @@ void barriers::add(ticket request, std::optional<time_point> deadline, const log
   waiting_.push_back(next);
 }
 
+void barriers::add_wait(ticket request, std::uint64_t index, std::optional<time_point> deadline, const log_step& step) {
+  if (waiting_.size() >= step.setup.config.waiting_max)
+    return step.out.barrier_passed(request, errc::would_overflow, 0);
+  if (mutant(log_mutation::wait_ends_early) && index > 0) --index;
+  waiting_.push_back({request, deadline.value_or(time_point::max()), no_query, index});
+}
+
 void barriers::cancel(ticket request) {
   std::erase_if(waiting_, [request](const waiting& each) { return each.request == request; });
 }
@@ -44,8 +51,8 @@ void barriers::answered(ticket query, std::optional<std::uint64_t> last, time_po
 
 void barriers::flush(std::optional<std::uint64_t> applied, const log_step& step) {
   std::erase_if(waiting_, [&](const waiting& each) {
-    if (each.index && each.index <= applied) {
-      step.out.barrier_passed(each.request, {}, *each.index);
+    if (each.index && applied && *each.index <= *applied) {
+      step.out.barrier_passed(each.request, {}, each.query == no_query ? *applied : *each.index);
       return true;
     }
     if (!step.is_due(each.deadline)) return false;

@@ -9,10 +9,11 @@
 
 namespace artillery::replication::machines {
 
-/// The read barriers that wait at this node (L3).
+/// The read barriers that wait at this node (L3), and the waits for a given index.
 class barriers {
 public:
   void add(ticket request, std::optional<time_point> deadline, const log_step& step);
+  void add_wait(ticket request, std::uint64_t index, std::optional<time_point> deadline, const log_step& step);
   void cancel(ticket request);
   /// Whether a query should begin now. `asked` must then follow.
   [[nodiscard]] bool needs_query(const log_step& step) const;
@@ -25,6 +26,8 @@ public:
   [[nodiscard]] bool empty() const noexcept { return waiting_.empty(); }
 
 private:
+  static constexpr ticket no_query = UINT64_MAX;  // the caller has named the index
+
   struct waiting {
     ticket request = 0;
     time_point deadline;

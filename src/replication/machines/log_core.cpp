@@ -155,10 +155,14 @@ void log_core::queried(ticket which, std::error_code error, const window_page& p
 }
 
 void log_core::check_kind(const window_bounds& bounds) {
-  if (bounds.last.log == 0 || bounds.has_machines == setup_.has_machine) return;
+  if (bounds.last.log != 0) expect_kind(bounds.has_machines);
+}
+
+void log_core::expect_kind(bool has_machines) {
+  if (has_machines == setup_.has_machine) return;
   ending_ = {errc::invalid_configuration,
-             bounds.has_machines ? "the log of this chain has state machines: give this node one, too"
-                                 : "the log of this chain has no state machines: run it without one here, too"};
+             has_machines ? "the log of this chain has state machines: give this node one, too"
+                          : "the log of this chain has no state machines: run it without one here, too"};
 }
 
 void log_core::take(const batch& next, const log_step& step) {
@@ -176,6 +180,7 @@ void log_core::called(std::uint64_t caller, const bytes& request, const log_cont
   mark_all_changed();
   const machine_report own = own_report();
   peer_message message = receive(request, own, given.now).value_or(peer_message{});
+  if (changes_.hold(caller, message, given.now)) return;
   const bool is_doubtful = digests_.is_contested() || applier_.outvoted_at() != 0;
   if (is_wrong() || (is_doubtful && message.what == peer_message::kind::snapshot))
     message.what = peer_message::kind::report;
@@ -192,6 +197,8 @@ void log_core::call_ended(ticket which, std::error_code error, const bytes& answ
   const std::uint64_t before = log_.end().index;
   for (std::size_t i = 0; reply && i < reply->batches.size(); ++i) take(reply->batches[i], step);
   peers_.call_ended(which, error);
+  // The query also makes the client of a follower look for a new view.
+  if (changes_.call_ended(which, reply, follower_.bounds()) || (!reply && setup_.is_follower)) follower_.doubt();
   damage_.on_batches(which, reply ? reply->batches : std::vector<batch>{}, step);
   repair_.call_ended(which, reply, log_.end().index > before, step);
 }
@@ -204,6 +211,9 @@ std::optional<peer_message> log_core::receive(const bytes& encoded, const machin
   const bool is_ahead = chain_.epoch != 0 && message->from.checked_in > chain_.epoch;
   if (is_ahead && !are_of_one_chain(message->from.checked_in, chain_.epoch)) return std::nullopt;
   peers_.note(message->from, own, now);
+  if (message->from.is_follower) follower_requests_.note(message->from, now);
+  // The first entry decides the kind of the log. That of a follower must not end the logs of the replicas.
+  if (setup_.is_follower && message->from.can_apply && !message->from.is_of_0_3) expect_kind(message->from.has_machine);
   if (message->from.checked_in < chain_.epoch) return message;
   follower_.hint(message->from.last);
   if (message->from.kept_from > own.kept_from) follower_.doubt();
@@ -283,12 +293,14 @@ void log_core::flush(const log_context& given) {
     backup_.flush(held_files(), log_.stored(), may_wait ? std::nullopt : std::optional{problem()}, step);
   }
   peers_.flush(own_, step);
+  changes_.flush(own_, follower_.bounds(), follower_.newest(), peers_, step);
   if (setup_.has_machine) lag_.update(applied(), follower_.bounds().last.index, step.now);
 }
 
 /// `upkeep`: set if that part runs, too.
 void log_core::flush_entries(const log_step& step, const std::optional<log_step>& upkeep) {
   if (upkeep) peers_.follow_view(*upkeep);
+  if (upkeep) follower_requests_.expire(*upkeep);
   if (upkeep && log_.is_open() && setup_.has_machine) compare_digests(*upkeep);
   if (log_.is_open()) tend_copy(step);
   own_ = own_report();
@@ -431,7 +443,7 @@ void log_core::serve_calls(const machine_report& own, const log_step& step) {
   if (is_wrong()) reads_.fail(errc::machine_failed, step);
   if (is_checked && barriers_.needs_query(step)) barriers_.asked(follower_.ask({own_position()}, step));
   const std::uint64_t reached = mutant(log_mutation::barrier_skips_apply) ? log_.end().index : applied();
-  barriers_.flush(works() || ignores_verdict ? std::optional{reached} : std::nullopt, step);
+  barriers_.flush((works() && is_checked) || ignores_verdict ? std::optional{reached} : std::nullopt, step);
   if (is_checked && !log_.is_being_replaced()) reads_.flush(first(), damage_.is_stuck(), log_, step);
 }
 
@@ -439,7 +451,8 @@ void log_core::serve_calls(const machine_report& own, const log_step& step) {
 void log_core::send_entries(const machine_report& own, const log_step& step) {
   if (is_wrong()) return submissions_.refuse(errc::machine_failed, problem(), step);
   if (const auto failure = peers_.common_failure(own)) return submissions_.refuse(errc::machine_failed, *failure, step);
-  if (setup_.has_machine && !own.can_apply && !peers_.can_any_apply() && !mutant(log_mutation::appends_for_nobody)) {
+  const bool needs_other = setup_.is_follower || (setup_.has_machine && !own.can_apply);
+  if (needs_other && !peers_.can_any_apply() && !mutant(log_mutation::appends_for_nobody)) {
     if (repair_.is_stuck() || damage_.is_stuck()) return submissions_.refuse(errc::machine_failed, problem(), step);
     return submissions_.hold("no state machine can apply entries yet: see the status of the logs");
   }
@@ -591,7 +604,7 @@ const std::string& log_core::problem() const noexcept {
        {&applier_.problem(), &log_.problem(), &fitness_.problem(), &digests_.problem(), &older_release_}) {
     if (!each->empty()) return *each;
   }
-  return compaction_.problem();
+  return peers_.problem().empty() ? compaction_.problem() : peers_.problem();
 }
 
 machine_report log_core::own_report() const {
@@ -607,7 +620,10 @@ machine_report log_core::own_report() const {
                      .needs = repair_.download().continues_at(),
                      .kept_from = follower_.bounds().kept_from,
                      .problem = problem(),
-                     .compares_from = digests_.compares_from()};
+                     .compares_from = digests_.compares_from(),
+                     .is_follower = setup_.is_follower,
+                     .has_machine = setup_.has_machine,
+                     .replicas_min = chain_.replicas_min};
   own.is_behind = std::max(own.last, own.stored) + 1 < follower_.bounds().first;
   const bool has_gap = own.is_behind || own.applied + 1 < log_.stored().intact_from();
   own.can_apply = works() && follower_.checked_in() != 0 && !has_gap;
@@ -631,6 +647,7 @@ log_status log_core::status() const {
                  .entries_failed_at = submissions_.timeouts().failed_at()};
   applier_.describe(now);
   peers_.describe(now);
+  now.is_follower = setup_.is_follower;
   return now;
 }
 

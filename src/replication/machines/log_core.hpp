@@ -12,11 +12,13 @@
 #include "replication/machines/apply_pace.hpp"
 #include "replication/machines/backup_source.hpp"
 #include "replication/machines/barriers.hpp"
+#include "replication/machines/change_watch.hpp"
 #include "replication/machines/compaction.hpp"
 #include "replication/machines/digest_check.hpp"
 #include "replication/machines/donor.hpp"
 #include "replication/machines/entry_reads.hpp"
 #include "replication/machines/follower.hpp"
+#include "replication/machines/follower_requests.hpp"
 #include "replication/machines/gap_repair.hpp"
 #include "replication/machines/initial_digest.hpp"
 #include "replication/machines/journal_repair.hpp"
@@ -46,6 +48,10 @@ public:
   void submit(ticket request, bytes entry, std::optional<time_point> deadline, const log_context& given);
   void trim(ticket request, std::uint64_t before, std::optional<time_point> deadline, const log_context& given);
   void barrier(ticket request, std::optional<time_point> deadline, const log_context& given);
+  /// Ends like a barrier.
+  void wait_applied(ticket request, std::uint64_t index, std::optional<time_point> deadline, const log_context& given) {
+    barriers_.add_wait(request, index, deadline, make_step(given));
+  }
   /// Waits until there is an entry. `from` 0 is the oldest one.
   void read(ticket request, std::uint64_t from, std::size_t bytes_max, const log_context& given);
   /// Somebody has called `try_barrier` since the last flush.
@@ -134,6 +140,7 @@ private:
   void compare_digests(const log_step& step);
   [[nodiscard]] log_step make_step(const log_context& given) noexcept;
   void check_kind(const window_bounds& bounds);
+  void expect_kind(bool has_machines);
   void take(const batch& next, const log_step& step);
   [[nodiscard]] std::optional<peer_message> receive(const bytes& encoded, const machine_report& own, time_point now);
   void tend_copy(const log_step& step);
@@ -194,6 +201,8 @@ private:
   initial_digest initial_;
   donor donor_;
   peer_reports peers_;
+  follower_requests follower_requests_;
+  change_watch changes_;
   submissions submissions_;
   window_relief relief_;
   barriers barriers_;

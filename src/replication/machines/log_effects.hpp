@@ -22,6 +22,9 @@ namespace artillery::replication::machines {
 /// Identifies a user's call, or an effect, until it is answered. Never 0.
 using ticket = std::uint64_t;
 
+/// Stands for the replica that a follower lacks. No view lists it, even if the node was a replica before.
+inline constexpr std::uint64_t follower_incarnation = UINT64_MAX;
+
 /// What the log knows of the chain.
 struct chain_facts {
   member self{};                   ///< this node's replica, also outside the view
@@ -75,6 +78,7 @@ struct log_setup {
   bool has_directory = true;     ///< its files outlast the process
   std::uint64_t submitter = 1;   ///< random for each run, and not 0
   std::size_t budget_bytes = 0;  ///< `memory_limits::objects_bytes_max` of this node; 0: no limit
+  bool is_follower = false;      ///< L13: its node has no replica
 
   /// Size of what is sent, read or written at once.
   [[nodiscard]] std::size_t piece_size() const noexcept { return config.memory_bytes / 8; }

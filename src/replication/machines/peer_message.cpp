@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/codec/cursor.hpp"
+#include "replication/machines/mutant.hpp"
 
 namespace artillery::replication::machines {
 
@@ -47,6 +48,7 @@ std::vector<state_digest> take_digests(detail::reader& body) {
 }
 
 void put_later_fields(const machine_report& from, detail::writer& out) {
+  out.put(from.is_follower).put(from.has_machine).put_varint(from.replicas_min);
   out.put(from.is_behind).put(from.can_apply).put(static_cast<std::uint8_t>(from.offer));
   out.put_varint(from.hashes_at).put_varint(from.digest_millis);
   out.put_varint(from.digest_version).put_varint(from.compares_from).put_varint(from.outvoted_at);
@@ -60,6 +62,9 @@ void take_later_fields(detail::reader& body, machine_report& from) {
     from.can_apply = from.state == machine_state::complete || from.state == machine_state::stalled;
     return;
   }
+  from.is_follower = body.take<bool>();
+  from.has_machine = body.take<bool>();
+  from.replicas_min = body.take_varint();
   from.is_behind = body.take<bool>();
   from.can_apply = body.take<bool>();
   from.offer = std::min(static_cast<digest_offer>(body.take<std::uint8_t>()), digest_offer::ready);
@@ -69,9 +74,7 @@ void take_later_fields(detail::reader& body, machine_report& from) {
   if (from.digest_version != 0) from.digests = take_digests(body);
 }
 
-}  // namespace
-
-bytes encode_peer_message(const peer_message& message) {
+bytes encode_whole(const peer_message& message) {
   const machine_report& from = message.from;
   std::vector<std::byte> encoded;
   detail::writer out{encoded};
@@ -86,6 +89,21 @@ bytes encode_peer_message(const peer_message& message) {
   out.put_sized(message.piece.view());
   if (!from.is_of_0_3) put_later_fields(from, out);
   return bytes::copy(encoded);
+}
+
+}  // namespace
+
+bytes encode_peer_message(const peer_message& message) {
+  const machine_report& from = message.from;
+  if (!from.is_follower || counts_followers()) return encode_whole(message);
+  peer_message sent = message;
+  sent.from = {.self = from.self,
+               .log = from.log,
+               .needs = from.needs,
+               .digest_version = from.digest_version,
+               .compares_from = from.compares_from,
+               .is_follower = true};
+  return encode_whole(sent);
 }
 
 std::optional<peer_message> decode_peer_message(const bytes& in) {

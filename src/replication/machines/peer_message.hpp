@@ -50,12 +50,16 @@ struct machine_report {
   std::uint64_t hashes_at = 0;             ///< index of the digest that it is computing; 0: none
   std::uint64_t digest_millis = 0;         ///< see `digest_schedule::cost`
   std::uint64_t outvoted_at = 0;
+  /// L13: the message then omits all that could make it count, also at a node of release 0.3.
+  bool is_follower = false;
+  bool has_machine = false;
+  std::uint64_t replicas_min = 0;  ///< of its node; 0: unknown
 };
 
 /// A request or a reply between two logs (docs/internals/replicated-log.md, "Messages").
 struct peer_message {
   enum class kind : std::uint8_t {
-    report = 0,    // as a reply also: it does not have what was asked for
+    report = 0,    // as a reply also: it does not have what was asked for; with `index`: see `change_watch`
     entries = 1,   // request: `index`; reply: `batches`
     snapshot = 2,  // request: the lowest `index`, and `snapshot` and `offset` to continue; reply: these two and `piece`
     damaged = 3,   // request: `snapshot` has failed its check

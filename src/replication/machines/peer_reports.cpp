@@ -46,6 +46,18 @@ void peer_reports::follow_view(const log_step& step) {
     if (is_silent) each.is_new = false;
     at = is_silent && !each.is_replica ? peers_.erase(at) : std::next(at);
   }
+  if (step.setup.is_follower) check_contact(step.chain);
+}
+
+void peer_reports::check_contact(const chain_facts& chain) {
+  const auto answers = [](const auto& each) {
+    const machine_state state = each.second.report.state;
+    return each.second.is_new || (state != machine_state::unknown && state != machine_state::absent);
+  };
+  if (chain.epoch == 0 || std::ranges::any_of(peers_, answers)) return problem_.clear();
+  problem_ =
+      "this follower reaches the log of no replica, so its state may be out of date. Check that the replicas run a "
+      "replicated_log, and that this node reaches their replication ports";
 }
 
 void peer_reports::ask(peer& whom, const machine_report& own, const log_step& step) const {
@@ -67,6 +79,7 @@ void peer_reports::ask(peer& whom, const machine_report& own, const log_step& st
 void peer_reports::note(const machine_report& report, const machine_report& own, time_point now) {
   const node_id& node = report.self.id.node;
   if (node == own.self.id.node || (peers_.size() >= reporting_nodes_max && !peers_.contains(node))) return;
+  if (report.is_follower && !counts_followers()) return;
   peer& known = peers_[node];
   if (!known.is_replica) known.who = report.self;
   known.heard_at = now;
@@ -98,6 +111,11 @@ void peer_reports::visit_replicas(const machine_report& own, Visitor visit) cons
 std::uint64_t peer_reports::allowed(const machine_report& own) const {
   std::uint64_t least = own.allows;
   visit_replicas(own, [&](const machine_report& each) { least = std::min(least, each.allows); });
+  if (mutant(log_mutation::waits_for_follower)) {
+    for (const auto& [node, each] : peers_) {
+      if (each.report.is_follower) least = std::min(least, each.report.allows);
+    }
+  }
   return least;
 }
 
@@ -116,7 +134,15 @@ std::uint64_t peer_reports::stored_by_all(const machine_report& own, const chain
   });
   // As for writes, a replica without a disk counts towards `replicas_min`. Otherwise the window could stay full for
   // good.
-  return complete_copies(own, chain) != 0 && complete >= chain.replicas_min ? least : 0;
+  return complete_copies(own, chain) != 0 && complete >= replicas_min(own, chain) ? least : 0;
+}
+
+/// A follower lacks this setting. Release 0.3 does not report it, but it accepts writes only with enough replicas.
+std::uint64_t peer_reports::replicas_min(const machine_report& own, const chain_facts& chain) const {
+  if (!own.is_follower) return chain.replicas_min;
+  std::uint64_t most = 0;
+  visit_replicas(own, [&most](const machine_report& each) { most = std::max(most, each.replicas_min); });
+  return most == 0 ? chain.replicas.size() : most;
 }
 
 std::size_t peer_reports::complete_copies(const machine_report& own, const chain_facts& chain) const {
@@ -125,6 +151,11 @@ std::size_t peer_reports::complete_copies(const machine_report& own, const chain
     const bool is_durable = each.has_directory || !chain.waits_for_disks;
     if (each.state == machine_state::complete && each.checked_in == chain.epoch && is_durable) ++copies;
   });
+  if (mutant(log_mutation::follower_is_copy)) {
+    for (const auto& [node, each] : peers_) {
+      if (each.report.is_follower && each.report.state == machine_state::complete) ++copies;
+    }
+  }
   return copies;
 }
 
@@ -153,6 +184,14 @@ std::optional<std::string> peer_reports::common_failure(const machine_report& ow
     if (each.state != machine_state::failed && each.state != machine_state::absent) may_work = true;
   });
   return failed == nullptr || may_work ? std::nullopt : std::optional{failed->problem};
+}
+
+const member* peer_reports::last_complete(const chain_facts& chain) const {
+  const auto found = std::find_if(chain.replicas.rbegin(), chain.replicas.rend(), [this](const member& each) {
+    const auto known = peers_.find(each.id.node);
+    return known != peers_.end() && known->second.report.state == machine_state::complete;
+  });
+  return found == chain.replicas.rend() ? nullptr : &*found;
 }
 
 bool peer_reports::knows_all() const {

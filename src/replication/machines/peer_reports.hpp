@@ -38,6 +38,10 @@ public:
   [[nodiscard]] bool can_any_apply() const;
   /// Whether any other node waits for a digest.
   [[nodiscard]] bool is_any_comparing() const;
+  /// Returns the complete replica that commits first, or null.
+  [[nodiscard]] const member* last_complete(const chain_facts& chain) const;
+  /// Set at a follower that receives no report.
+  [[nodiscard]] const std::string& problem() const noexcept { return problem_; }
   /// Whether each replica has answered, or had the time for it.
   [[nodiscard]] bool knows_all() const;
   /// Returns a node whose report fits, and that has checked its position in this view. They take turns, after `former`.
@@ -76,12 +80,15 @@ private:
 
   void ask(peer& whom, const machine_report& own, const log_step& step) const;
   [[nodiscard]] std::size_t complete_copies(const machine_report& own, const chain_facts& chain) const;
+  [[nodiscard]] std::uint64_t replicas_min(const machine_report& own, const chain_facts& chain) const;
+  void check_contact(const chain_facts& chain);
   template <class Visitor>
   void visit_replicas(const machine_report& own, Visitor visit) const;
 
   std::map<node_id, peer> peers_;
   bool is_replica_ = false;
   std::uint64_t awaited_ = 0;
+  std::string problem_;
 };
 
 }  // namespace artillery::replication::machines

@@ -27,6 +27,9 @@ public:
     client_.open_series_.erase(request);
     client_.on_write_(request, error, result);
   }
+  void call_ended(request_id request, std::error_code error, const bytes& answer) override {
+    client_.on_call_ended(request, error, answer);
+  }
   void answer_query(request_id request, query_result&& result) override { client_.on_query(request, result); }
   void answer_plan(request_id request, const write_result& result, const bytes& outcome) override {
     client_.open_series_.erase(request);
@@ -81,6 +84,11 @@ void client_program::expire(time_point now, network_effects& out) {
 }
 std::optional<time_point> client_program::next_deadline() const {
   return core_.next_deadline();
+}
+void client_program::call_log(request_id request, const node_id& from, const endpoint& to, bytes payload,
+                              time_point now, network_effects& out) {
+  sink effects{out, *this};
+  core_.call_log(request, from, to, std::move(payload), now, effects);
 }
 void client_program::change_contacts(std::vector<endpoint> contacts, time_point now, network_effects& out) {
   sink effects{out, *this};

@@ -42,6 +42,8 @@ public:
              network_effects& out);
   void execute(replication::request_id request, bytes plan, std::optional<time_point> deadline, time_point now,
                network_effects& out);
+  void call_log(replication::request_id request, const node_id& from, const endpoint& to, bytes payload, time_point now,
+                network_effects& out);
   void change_contacts(std::vector<endpoint> contacts, time_point now, network_effects& out);
   void stay_with_chain(std::uint64_t epoch) noexcept { core_.stay_with_chain(epoch); }
 
@@ -49,6 +51,7 @@ public:
   // replication/model/log_window.hpp converts those of a replicated log.
   std::function<void(replication::request_id, const replication::query_result&)> on_query;
   std::function<void(replication::request_id, const replication::write_result&, const bytes& outcome)> on_plan;
+  std::function<void(replication::request_id, std::error_code, const bytes& answer)> on_call_ended;
 
   [[nodiscard]] const replication::client_core& core() const noexcept { return core_; }
   /// Number of writes that an answer of the tail has ended.

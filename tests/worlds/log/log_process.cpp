@@ -21,8 +21,13 @@ log_process::log_process(world& where, node_process& node, machine& on, log_chec
       on_{on},
       checks_{checks},
       submitter_{random.next() | 1U},
-      core_{{on.log.config, on.log.kind != log_kind::alone, on.has_directory(), submitter_}},
+      core_{{on.log.config, on.log.kind != log_kind::alone, on.has_directory(), submitter_, 0, !has_replica()}},
       workers_{where, node.modules(), on, checks, random, [this](const log_input& what) { input(what); }} {
+  if (!has_replica()) {
+    watch_view();
+    input({});
+    return;
+  }
   node.modules().ask_replica([this](replica_program& replica, auto&&...) {
     replica.on_log_committed = [this](const logs::window_bounds& bounds, const std::optional<logs::batch>& appended) {
       const std::uint64_t epoch = node_.modules().replica()->core().in_force().epoch;
@@ -92,7 +97,26 @@ void log_process::watch_view() {
   node_.modules().schedule(world_.now() + 100ms, [this] { watch_view(); });
 }
 
+bool log_process::has_replica() const noexcept {
+  return node_.modules().replica() != nullptr;
+}
+
+bool log_process::follow_client() {
+  const client_program* const client = node_.modules().client();
+  if (client == nullptr) return false;
+  const replication::view& view = client->core().view();
+  if (view.epoch == 0 || view.epoch == chain_.epoch) return false;
+  chain_ = {.self = {{on_.directory.id, logs::follower_incarnation}, on_.at(machine::port::membership)},
+            .epoch = view.epoch,
+            .replicas = view.replicas,
+            .waits_for_disks = view.storage != replication::storage_mode::memory,
+            .replicas_wanted = std::max(view.voters.size(), view.replicas.size())};
+  core_.set_chain(chain_);
+  return true;
+}
+
 bool log_process::follow_view() {
+  if (!has_replica()) return follow_client();
   const replication::core& replica = node_.modules().replica()->core();
   const replication::view& view = replica.in_force();
   if (view.epoch == chain_.epoch && replica.self() == chain_.self.id &&
@@ -110,12 +134,16 @@ bool log_process::follow_view() {
 
 void log_process::tell_replica() {
   copy_ = core_.facts();
+  if (!has_replica()) return;
+  const auto is_other = [this](const replication::member& each) { return each.id.node != chain_.self.id.node; };
+  if (std::cmp_greater(copy_.complete_others, std::ranges::count_if(chain_.replicas, is_other)))
+    checks_.fail(on_, "counts a node outside the view as a copy");
   node_.modules().with_replica(
       [this](replication::core& replica, const auto&) { replica.set_log(!has_stopped_, copy_); });
 }
 
 void log_process::pass_on_awaited() {
-  if (std::exchange(is_awaited_, core_.is_awaited()) == core_.is_awaited()) return;
+  if (std::exchange(is_awaited_, core_.is_awaited()) == core_.is_awaited() || !has_replica()) return;
   node_.modules().with_replica(
       [this](replication::core& replica, const auto&) { replica.set_log_awaited(is_awaited_); });
 }
@@ -144,6 +172,7 @@ void log_process::complete(logs::ticket request, const log_answer& answer) {
 
 void log_process::try_barrier(const handler& done) {
   has_tried_barrier_ = true;
+  if (!has_replica()) return done({errc::busy});
   node_.modules().ask_replica(
       [](replica_program& replica, replication::request_id id, time_point now, network_effects&) {
         replica.try_read({{id, std::string{replication::window_bounds_key}}}, now);
@@ -182,6 +211,7 @@ void log_process::query(logs::ticket which, const logs::window_query& what) {
                                  network_effects& out) {
     client.query(id, replication::query_of(what), replication::strong, {}, now + 10s, now, out);
   };
+  if (!has_replica()) return node_.call(ask_others, done);
   node_.modules().ask_replica(
       [what](replica_program& replica, replication::request_id id, time_point now, network_effects& out) {
         replica.query(id, replication::query_of(what), now + 1s, now, out);
@@ -201,13 +231,16 @@ void log_process::on_page(logs::ticket which, const logs::position& own, const c
 }
 
 void log_process::call(logs::ticket which, const endpoint& to, bytes request) {
-  node_.modules().ask_replica(
-      [to, request](replica_program& replica, replication::request_id id, time_point now, network_effects& out) {
-        replica.call(id, to, request, now, out);
-      },
-      [this, which](const call_answer& answer) {
-        input([&](log_core& own, const log_context& at) { own.call_ended(which, answer.error, answer.outcome, at); });
-      });
+  const auto done = [this, which](const call_answer& answer) {
+    input([&](log_core& own, const log_context& at) { own.call_ended(which, answer.error, answer.outcome, at); });
+  };
+  const auto by_client = [&](client_program& client, replication::request_id id, time_point now, network_effects& out) {
+    client.call_log(id, chain_.self.id.node, to, request, now, out);
+  };
+  if (!has_replica()) return node_.call(by_client, done);
+  node_.modules().ask_replica([to, request](replica_program& replica, replication::request_id id, time_point now,
+                                            network_effects& out) { replica.call(id, to, request, now, out); },
+                              done);
 }
 
 void log_process::reply(std::uint64_t caller, bytes answer) {

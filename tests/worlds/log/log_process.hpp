@@ -53,6 +53,8 @@ private:
   void flush();
   void watch_view();
   bool follow_view();
+  bool follow_client();
+  [[nodiscard]] bool has_replica() const noexcept;
   void tell_replica();
   void pass_on_awaited();
   void on_committed(const logs::window_bounds& bounds, const std::optional<logs::batch>& appended);

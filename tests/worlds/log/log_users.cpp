@@ -41,6 +41,23 @@ log_users::outcome log_users::barrier(const machine& at) {
   return into;
 }
 
+log_users::outcome log_users::wait_applied(const machine& at, std::uint64_t index) {
+  auto into = std::make_shared<outcome::element_type>();
+  const auto done = [this, &at, into, index](const log_answer& answer) {
+    *into = answer;
+    if (answer.error) return;
+    const hashed_state& state = log_at(at)->workers().state();
+    checks_.on_use(at);
+    checks_.on_state(at, state);
+    if (answer.result.index < index || (at.log.kind != log_kind::alone && state.index < answer.result.index))
+      checks_.fail(at, "ends a wait for entry " + std::to_string(index) + " before it has applied it");
+  };
+  log_at(at)->begin([index](auto& core, auto request,
+                            const auto& step) { core.wait_applied(request, index, step.now + timeout, step); },
+                    done);
+  return into;
+}
+
 log_users::outcome log_users::try_barrier(const machine& at) {
   auto into = std::make_shared<outcome::element_type>();
   log_at(at)->try_barrier(after_barrier(at, into));

@@ -32,6 +32,7 @@ public:
   /// Submits an entry, and returns the ticket for `log_process::cancel`.
   logs::ticket begin_submit(const machine& at, std::size_t padding, const outcome& into = {});
   outcome barrier(const machine& at);
+  outcome wait_applied(const machine& at, std::uint64_t index);
   outcome try_barrier(const machine& at);
   outcome read(const machine& at, std::uint64_t from);
   outcome trim(const machine& at, std::uint64_t before);

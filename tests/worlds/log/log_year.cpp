@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "artillery/error.hpp"
+#include "worlds/log/follower_checks.hpp"
 #include "worlds/log/log_operator.hpp"
 #include "worlds/nodes/node_operator.hpp"
 
@@ -43,6 +44,7 @@ void log_year::begin() {
   detail::random of_recovery{world_.seed_for("recovery")};
   for (machine* each : machines_) each->log.recovery = static_cast<recovery_kind>(of_recovery.below(3));
   next_burst();
+  if (of_waits_.chance(1, 2)) next_wait();
   if (of_pipelines_.chance(1, 2)) next_pipeline();
   if (random_.chance(3, 4)) within(10s, [this] { next_fault(); });
   if (random_.chance(1, 2) && options_.has(fault_family::crash)) interrupt_loads();
@@ -70,6 +72,14 @@ void log_year::next_burst() {
   if (status.state != machine_state::complete) return;
   cluster_.checks_of_log().copies().check_recovery(at, log_at(at)->core().stored_position().value().index,
                                                    status.first);
+}
+
+/// Waits for an entry near the end of the log, which may not exist yet.
+void log_year::next_wait() {
+  if (!has_load_) return;
+  world_.schedule(world_.now() + std::chrono::milliseconds{of_waits_.below(2000)}, [this] { next_wait(); });
+  const machine& at = *machines_[static_cast<std::size_t>(of_waits_.below(machines_.size()))];
+  if (log_at(at) != nullptr) users_.wait_applied(at, cluster_.checks_of_log().newest().index + of_waits_.below(4));
 }
 
 /// Submits enough for several appends at once, and cancels some of the entries while they are in flight.
@@ -200,8 +210,10 @@ void log_year::settle(const std::function<void()>& await_chain) {
   constexpr int rounds_max = 25;  // a machine that has thrown may pause for a minute
   if (machines_.empty()) return;
   has_load_ = false;
+  bool has_converged = false;
   for (int round = 0; round < rounds_max; ++round) {
     if (converges()) {
+      if (!std::exchange(has_converged, true) && check_followers(world_, cluster_, users_, machines_)) continue;
       check_rest();
       return has_damage_ && random_.chance(1, 4) ? lose_all_states() : check_first_comparison();
     }
@@ -238,9 +250,11 @@ bool log_year::converges() {
 
 /// That needs damage, or nodes without a disk. All nodes must say so.
 bool log_year::has_lost_all_copies() const {
-  const auto is_durable = [](const machine* each) { return each->has_directory() && each->config.store_objects; };
+  const auto is_durable = [](const machine* each) {
+    return is_follower(each) || (each->has_directory() && each->config.store_objects);
+  };
   const auto says_so = [](const machine* each) {
-    return log_status_at(each).problem.find("restore a backup") != std::string::npos;
+    return is_follower(each) || log_status_at(each).problem.find("restore a backup") != std::string::npos;
   };
   return (has_damage_ || !std::ranges::all_of(machines_, is_durable)) && std::ranges::all_of(machines_, says_so);
 }

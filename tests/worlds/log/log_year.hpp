@@ -29,6 +29,7 @@ private:
   void within(duration longest, std::function<void()> what);
   [[nodiscard]] machine& any_machine();
   void next_burst();
+  void next_wait();
   void next_pipeline();
   void call(const machine& at);
   void next_fault();
@@ -49,6 +50,7 @@ private:
   bool has_damage_;
   detail::random random_;
   detail::random of_pipelines_;
+  detail::random of_waits_{world_.seed_for("waits")};
   log_users users_;
   std::vector<machine*> machines_;  // with a log
   bool has_load_ = true;

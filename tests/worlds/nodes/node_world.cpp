@@ -46,6 +46,7 @@ constexpr std::array counted_steps{"starts",
                                    "slow_processes",
                                    "slow_healthy_chains",
                                    "log_faults",
+                                   "followers_checked",
                                    "snapshots_loaded",
                                    "loads_interrupted",
                                    "machines_emptied",
@@ -243,10 +244,11 @@ std::vector<log_settings> draw_logs(std::uint64_t seed, const std::vector<node_c
   const bool has_machines = random.chance(4, 5);
   const std::size_t memory_bytes = random.chance(2, 3) ? 1024 : 4096;
   const bool has_digests = random.chance(3, 4);
+  const bool has_followers = detail::random{seed}.fork("followers").chance(5, 6);
   std::vector<log_settings> all(nodes.size());
   for (std::size_t i = 0; i < all.size(); ++i) {
     const log_kind with_machine = random.chance(1, 2) ? log_kind::in_memory : log_kind::on_disk;
-    if (nodes[i].expect != 0) all[i].kind = has_machines ? with_machine : log_kind::alone;
+    if (nodes[i].expect != 0 || has_followers) all[i].kind = has_machines ? with_machine : log_kind::alone;
     all[i].config.memory_bytes = memory_bytes;
     all[i].config.kept_bytes = random.between(1024, 4096);
     all[i].has_own_disk = random.chance(1, 2);

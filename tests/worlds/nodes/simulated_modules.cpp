@@ -298,6 +298,9 @@ void simulated_modules::start_client(const replication::client_config& config) {
   client_->on_query = [this](replication::request_id call, const replication::query_result& result) {
     answer(client_calls_, call, {.error = result.refusal, .query = result});
   };
+  client_->on_call_ended = [this](replication::request_id call, std::error_code error, const bytes& payload) {
+    answer(client_calls_, call, {.error = error, .outcome = payload});
+  };
   client_->on_plan = [this](replication::request_id call, const replication::write_result& write,
                             const bytes& outcome) {
     answer(client_calls_, call, {.write = write, .outcome = outcome});

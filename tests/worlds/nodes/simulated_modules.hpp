@@ -65,6 +65,8 @@ public:
   [[nodiscard]] bool is_private() const noexcept { return is_private_; }
   /// Null if the node hosts none.
   [[nodiscard]] const replica_program* replica() const noexcept { return replica_.get(); }
+  /// Null while the node knows no chain.
+  [[nodiscard]] const client_program* client() const noexcept { return client_.get(); }
 
   /// Returns an id for a call of a module. `done` receives its result; its ticket is not set.
   [[nodiscard]] std::uint64_t expect_reply(reply_handler done);

@@ -155,6 +155,7 @@ void client_driver::on_stop(std::error_code why) {
     }
   }
   receivers_.clear();
+  log_calls_.complete_all(make_error_code(errc::not_serving), bytes{});
   reads_.complete_all(why, read_result{});
   queries_.complete_all(why, query_result{});
   const std::error_code of_writes = why == errc::invariant_broken ? make_error_code(errc::outcome_unknown) : why;
@@ -296,6 +297,26 @@ void client_driver::stay_with_chain(std::uint64_t epoch) {
     const std::lock_guard guard{self.mutex_};
     self.core_.stay_with_chain(epoch);
   });
+}
+
+void client_driver::call_log(const node_id& from, const endpoint& to, bytes request,
+                             detail::completion<void(std::error_code, bytes)> done) {
+  net::hand_over(executor(), [self = std::static_pointer_cast<client_driver>(shared_from_this()), from, to,
+                              request = std::move(request), done = std::move(done)]() mutable {
+    const request_id number = self->next_request_.fetch_add(1, std::memory_order_relaxed);
+    self->log_calls_.add(number, std::move(done));
+    if (!self->step(
+            [&](time_point now) { self->core_.call_log(number, from, to, std::move(request), now, self->sink_); }))
+      self->log_calls_.take(number)(errc::not_serving, {});
+  });
+}
+
+void client_driver::observe_view(std::function<void(const replication::view&)> observer) {
+  submit(std::static_pointer_cast<client_driver>(shared_from_this()),
+         [observer = std::move(observer)](client_driver& self) {
+           self.view_observer_ = observer;
+           observer(self.core_.view());
+         });
 }
 
 replication::view client_driver::view() const {

@@ -50,6 +50,11 @@ public:
   void change_replicas(std::vector<endpoint> replicas);
   /// See `client_core::stay_with_chain`.
   void stay_with_chain(std::uint64_t epoch);
+  /// See `client_core::call_log`.
+  void call_log(const node_id& from, const endpoint& to, bytes request,
+                detail::completion<void(std::error_code, bytes)> done);
+  /// Calls `observer` on the strand: now, and after each input.
+  void observe_view(std::function<void(const replication::view&)> observer);
   [[nodiscard]] replication::view view() const;
   [[nodiscard]] client_status status() const;
   [[nodiscard]] client_counters counters() const;
@@ -102,6 +107,9 @@ private:
     void answer(request_id request, std::error_code error, const write_result& result) override;
     void answer_query(request_id request, query_result&& result) override;
     void answer_plan(request_id request, const write_result& result, const bytes& outcome) override;
+    void call_ended(request_id request, std::error_code error, const bytes& answer) override {
+      owner_.log_calls_.take(request)(error, answer);
+    }
     void differs(const settings_difference& what, const endpoint& who) override;
 
   private:
@@ -116,7 +124,10 @@ private:
   void core_expire(time_point now) override;
   void core_transfer(const connection& which, transfer what, time_point now) override;
   [[nodiscard]] std::optional<time_point> core_deadline() const override { return core_.next_deadline(); }
-  void after_input(time_point now) override { transport_figures_.refresh(*this, now); }
+  void after_input(time_point now) override {
+    transport_figures_.refresh(*this, now);
+    if (view_observer_) view_observer_(core_.view());
+  }
   void hand_on_events() override {}  // the core has no events
   void drop_events() noexcept override {}
 
@@ -147,6 +158,8 @@ private:
   pending_operations<write_signature> writes_;
   pending_operations<query_signature> queries_;
   pending_operations<plan_signature> plans_;
+  pending_operations<void(std::error_code, bytes)> log_calls_;
+  std::function<void(const replication::view&)> view_observer_;
   detail::indexed<receiver, detail::number_hash> receivers_;  // of polls
   std::vector<call> taken_;
   heir heir_;

@@ -36,6 +36,23 @@ void end_log(const replica& own, std::error_code why) {
   detail::replica_access::of(own)->log_port()->close(why);
 }
 
+std::shared_ptr<machines::log_port> make_log_port() {
+  return std::make_shared<machines::log_port>();
+}
+
+void open_log(machines::log_port& port, const node_id& node, const endpoint& at) {
+  port.open({{node, machines::follower_incarnation}, at});
+}
+
+void connect_log(const std::shared_ptr<machines::log_port>& port, const client& through) {
+  port->set_client(client_driver::of(through));
+  client_driver::of(through)->observe_view([port](const view& known) { port->observe(known); });
+}
+
+void end_log(machines::log_port& port, std::error_code why) {
+  port.close(why);
+}
+
 std::weak_ptr<net::driver_base> share_port(const replica& own, const endpoint& at) {
   detail::replica_access::of(own)->use_shared_port(at);
   return detail::replica_access::of(own);

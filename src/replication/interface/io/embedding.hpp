@@ -24,6 +24,9 @@ class shared_links;
 
 namespace artillery::replication {
 
+namespace machines {
+class log_port;
+}
 class log_driver;
 class quorum_authority;
 class state_machine;
@@ -35,7 +38,12 @@ struct log_host {
   log_sink log{};
   const replica* own = nullptr;
   std::shared_ptr<chain_access> calls{};  ///< of a node; without it, the log makes a client
-  std::string problem{};                  ///< why there is no replica
+  std::string problem{};                  ///< why no log can run here
+
+  // in place of `own`, at a node without a replica
+  std::shared_ptr<machines::log_port> port{};
+  asio::any_io_executor strand{};
+  std::string directory{};  ///< the one that a replica would have
 };
 
 /// `machine` may be null. Only a program that calls this links the replicated log.
@@ -91,6 +99,15 @@ using write_heir =
     std::function<void(replication::write, duration, detail::completion<write_signature>, std::error_code)>;
 /// Call this before the client runs.
 void leave_writes_to(const client& through, write_heir heir);
+
+// --- the log of a node without a replica ---
+
+[[nodiscard]] std::shared_ptr<machines::log_port> make_log_port();
+/// Lets the log use the node's directory. Call this before the node has a client.
+void open_log(machines::log_port& port, const node_id& node, const endpoint& at);
+/// The log follows the views of this client from now on, and calls other nodes through it.
+void connect_log(const std::shared_ptr<machines::log_port>& port, const client& through);
+void end_log(machines::log_port& port, std::error_code why);
 
 // --- a voter ---
 

@@ -86,7 +86,9 @@ chain_requests::~chain_requests() {
 void chain_requests::follow(const host_state& host) {
   if (!std::exchange(is_attached_, true)) notify_replica();
   const auto own = own_.lock();
-  if (own == nullptr || host.chain.epoch == 0) return;
+  node_client_ = host.client;
+  node_ = host.chain.self.id.node;
+  if ((has_replica_ && own == nullptr) || host.chain.epoch == 0) return;
   if (client_ || through_ == nullptr) follow_with_client(own, host);
   knows_chain_ = true;
   for (auto& [deadline, each] : std::exchange(early_, {})) append(each.first, std::move(each.second), deadline);
@@ -148,9 +150,10 @@ void chain_requests::expire(time_point now) {
 }
 
 void chain_requests::query(ticket which, const window_query& what) {
+  const auto asked = std::make_shared<const replication::query>(query_of(what));
+  if (!has_replica_) return query_others(through_, answers_, which, asked);
   const auto own = own_.lock();
   if (own == nullptr) return;  // the log is about to end
-  const auto asked = std::make_shared<const replication::query>(query_of(what));
   const auto ended = [others = std::weak_ptr{through_}, answers = answers_, which, asked](std::error_code error,
                                                                                           query_result result) {
     if (!error) return deliver_page(*answers, which, error, std::move(result));
@@ -163,6 +166,14 @@ void chain_requests::query(ticket which, const window_query& what) {
 }
 
 void chain_requests::call(ticket which, const endpoint& to, bytes request) {
+  if (!has_replica_) {
+    const auto ended = [answers = answers_, which](std::error_code error, const bytes& answer) {
+      answers->call_ended(which, error, answer);
+    };
+    const auto through = node_client_.lock();
+    if (through == nullptr) return ended(errc::not_serving, {});
+    return through->call_log(node_, to, std::move(request), unposted<bytes>(ended));
+  }
   const auto own = own_.lock();
   if (own == nullptr) return;
   own->post_step([port = own->log_port(), answers = answers_, which, to, payload = std::move(request)](

@@ -18,7 +18,7 @@ namespace artillery::replication::machines {
 /// alive. Thread safety: one call at a time.
 class chain_requests {
 public:
-  /// Without `through`, it makes a client. `client_ended` runs on any thread.
+  /// `own` is null at a follower. Without `through`, it makes a client. `client_ended` runs on any thread.
   chain_requests(std::weak_ptr<replica_driver> own, std::shared_ptr<chain_access> through,
                  std::shared_ptr<log_inbox> answers, std::function<void(std::error_code)> client_ended);
   chain_requests(const chain_requests&) = delete;
@@ -47,10 +47,13 @@ private:
   void notify_replica();
 
   const std::weak_ptr<replica_driver> own_;
+  const bool has_replica_ = !own_.expired();
   std::shared_ptr<chain_access> through_;
   const std::shared_ptr<log_inbox> answers_;
   const std::function<void(std::error_code)> client_ended_;
   std::optional<client> client_;
+  std::weak_ptr<client_driver> node_client_;  // carries the calls of a follower
+  node_id node_;
   bool is_attached_ = false;
   bool is_awaited_ = false;
   bool knows_chain_ = false;

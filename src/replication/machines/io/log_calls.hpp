@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <system_error>
 #include <tuple>
 #include <utility>
@@ -23,6 +24,7 @@ struct submit_call {
 };
 struct barrier_call {
   detail::completion<index_signature> done;
+  std::optional<std::uint64_t> index{};  ///< of `async_wait_applied`
   void fail(std::error_code why) { done(why, 0); }
 };
 struct entries_call {

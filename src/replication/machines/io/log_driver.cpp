@@ -17,14 +17,15 @@ namespace artillery::replication {
 
 namespace {
 
-/// A log shares the strand of its replica.
+/// A log shares the strand of its replica and its client.
 asio::any_io_executor log_executor_of(const log_host& host) {
+  if (host.port != nullptr) return host.strand;
   return host.own == nullptr ? host.executor : detail::replica_access::of(*host.own)->executor().for_sharing();
 }
 
 std::string machine_folder_of(const log_host& host) {
-  if (host.own == nullptr) return {};
-  const std::string& directory = detail::replica_access::of(*host.own)->options().directory;
+  const std::string& directory =
+      host.own == nullptr ? host.directory : detail::replica_access::of(*host.own)->options().directory;
   return directory.empty() ? directory : machines::machine_folder_in(directory);
 }
 
@@ -45,7 +46,7 @@ std::shared_ptr<log_driver> make_log_driver(const log_host& host, state_machine*
   auto made = std::make_shared<log_driver>(host, machine, config);
   const std::weak_ptr<log_driver> weak = made;
   const auto own = host.own == nullptr ? nullptr : detail::replica_access::of(*host.own);
-  if (own != nullptr) made->port_ = own->log_port();
+  made->port_ = own == nullptr ? host.port : own->log_port();
   made->inputs_ = std::make_shared<machines::log_inbox>(made->executor(), [weak] {
     if (const auto alive = weak.lock()) alive->wake();
   });
@@ -59,14 +60,15 @@ log_driver::log_driver(const log_host& host, state_machine* machine, const log_c
     : driver_base{log_executor_of(host), {.component = "log", .log = host.log}},
       machine_{machine},
       config_{config},
-      fault_{host.own == nullptr ? host.problem : config.validate()},
+      fault_{host.problem.empty() ? config.validate() : host.problem},
       folder_{machine_folder_of(host)},
       calls_{log_calls_max(config)},
       core_{{.config = config,
              .has_machine = machine != nullptr,
              .has_directory = !folder_.empty(),
              .submitter = detail::entropy() | 1U,
-             .budget_bytes = budget_bytes_of(host)}} {}
+             .budget_bytes = budget_bytes_of(host),
+             .is_follower = host.port != nullptr}} {}
 
 // --- life ---
 
@@ -76,7 +78,8 @@ std::error_code log_driver::on_start() {
   if (!fault_.empty()) {
     end_with(errc::invalid_configuration, fault_);
   } else if (!port_->claim(inputs_)) {
-    end_with(errc::already_running, "this replica has a replicated_log already: use that one, or destroy it first");
+    end_with(errc::already_running,
+             "this node or replica has a replicated_log already: use that one, or destroy it first");
   } else {
     threads_ = std::make_unique<machines::log_threads>(machine_, folder_, config_, inputs_, space_);
     space_->account().on_news([this] {
@@ -220,8 +223,9 @@ void log_driver::begin(machines::log_call& asked, const machines::log_context& a
     submits_.add(asked.number, std::move(submit->done));
     core_.submit(asked.number, std::move(submit->entry), deadline, at);
   } else if (auto* barrier = std::get_if<machines::barrier_call>(&asked.what)) {
-    ++waited_barriers_;
     barriers_.add(asked.number, std::move(barrier->done));
+    if (barrier->index) return core_.wait_applied(asked.number, *barrier->index, deadline, at);
+    ++waited_barriers_;
     core_.barrier(asked.number, deadline, at);
   } else if (auto* entries = std::get_if<machines::entries_call>(&asked.what)) {
     reads_.add(asked.number, std::move(entries->done));
@@ -276,7 +280,8 @@ void log_driver::visit_metrics(const metric_sink& visit) const {
   const auto others = std::ranges::count(now.others, machine_state::complete, &machine_status::state);
   std::unique_lock guard{mutex_};
   const std::vector<metric> all{
-      gauge("log.complete", own, "1 if this node counts as a copy of the log, else 0"),
+      gauge("log.complete", own, "1 if this node counts as a copy of the log, or is a follower that works, else 0"),
+      gauge("log.follower", now.is_follower ? 1 : 0, "1 if this node only follows the log (expect 0), else 0"),
       gauge("log.complete_others", static_cast<std::uint64_t>(others), "Other replicas that count as copies"),
       gauge("log.problem", now.problem.empty() ? 0 : 1, "1 if the log's status names a problem, else 0"),
       gauge("log.diverged_at", now.diverged_at, "Index at which the digests of two machines differ; 0 if none"),

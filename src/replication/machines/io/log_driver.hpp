@@ -91,7 +91,7 @@ private:
   const std::string fault_;
   const std::string folder_;  // empty: the files are temporary
   const std::shared_ptr<machines::machine_space> space_ = std::make_shared<machines::machine_space>(executor());
-  std::shared_ptr<machines::log_port> port_;  // null if there is no replica
+  std::shared_ptr<machines::log_port> port_;  // null if no log can run here
   std::shared_ptr<machines::log_inbox> inputs_;
 
   // used on any thread

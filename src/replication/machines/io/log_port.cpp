@@ -70,6 +70,12 @@ void log_port::refuse_backups() {
   if (backup_done_) std::exchange(backup_done_, nullptr)(refuse_backup("its log has ended"));
 }
 
+void log_port::set_client(std::weak_ptr<client_driver> client) {
+  const std::lock_guard guard{mutex_};
+  state_.client = std::move(client);
+  note_change();
+}
+
 void log_port::set_detours(std::vector<std::pair<endpoint, endpoint>> detours) {
   const std::lock_guard guard{mutex_};
   state_.detours = std::move(detours);

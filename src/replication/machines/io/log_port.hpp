@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cstdint>
@@ -18,24 +19,41 @@
 #include "replication/machines/backup_source.hpp"
 #include "replication/machines/log_effects.hpp"
 
+namespace artillery::replication {
+class client_driver;
+}
+
 namespace artillery::replication::machines {
 
 class log_listener;
 
-/// What a replica publishes for its log.
+/// What a replica, or a node without one, publishes for its log.
 struct host_state {
   endpoint bound;  ///< none until the replica has locked and read its directory
   chain_facts chain;
   std::vector<std::pair<endpoint, endpoint>> detours;
   std::error_code ended;
+  std::weak_ptr<client_driver> client;  ///< of a node without a replica
 };
 
 /// The replica's end of its connection to a `replicated_log`. Both own it, since either may end first.
+/// A node without a replica has one, too, and publishes the views of its client.
 class log_port {
 public:
   log_port(const read_front& front, const replica_config& config) noexcept : front_{&front} {
     state_.chain.replicas_min = config.replicas_min;
     state_.chain.replicas_wanted = config.replicas_wanted;
+  }
+  log_port() noexcept : front_{nullptr} {}
+
+  // --- a node without a replica ---
+  /// The node has locked its directory. Call this before it has a client.
+  void open(const member& self) { publish({}, self, self.at); }
+  void set_client(std::weak_ptr<client_driver> client);
+  /// Call this on the client's strand.
+  void observe(const view& of_client) {
+    if (of_client.epoch != 0)
+      observe(of_client, self_, self_.at, std::max(of_client.voters.size(), of_client.replicas.size()));
   }
 
   // --- the replica, on its strand ---

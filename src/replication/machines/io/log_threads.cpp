@@ -20,9 +20,17 @@ struct log_threads::workers {
   workers(std::string folder, const log_config& config, std::shared_ptr<log_inbox> to)
       : path{std::move(folder)}, on_disk{*content, config}, results{std::move(to)} {}
 
+  /// At a follower, no replica has created the parent.
+  [[nodiscard]] std::error_code open_folder() {
+    std::error_code error = lock.open(path);
+    if (error != std::errc::no_such_file_or_directory) return error;
+    error = net::locked_directory{}.open(path.substr(0, path.rfind('/')));
+    return error ? error : lock.open(path);
+  }
+
   /// The folder has a lock of its own, since a job may outlast the replica and its lock.
   [[nodiscard]] disk_result run(const disk_job& job) {
-    const std::error_code error = path.empty() || lock.is_open() ? std::error_code{} : lock.open(path);
+    const std::error_code error = path.empty() || lock.is_open() ? std::error_code{} : open_folder();
     if (!error && std::holds_alternative<disk::open>(job)) space->open(path);
     if (!error) return on_disk.run(job);
     if (error == std::errc::device_or_resource_busy)

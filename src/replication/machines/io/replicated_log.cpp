@@ -59,6 +59,12 @@ void replicated_log::start_submit(const driver& self, bytes entry, submit_option
   self->put({machines::submit_call{std::move(entry), std::move(done)}, timeout});
 }
 
+void replicated_log::start_wait_applied(const driver& self, std::uint64_t index, duration timeout,
+                                        detail::completion<index_signature> done) {
+  if (timeout <= duration{0}) return done(errc::invalid_argument, 0);
+  self->put({machines::barrier_call{std::move(done), index}, timeout});
+}
+
 void replicated_log::start_barrier(const driver& self, duration timeout, detail::completion<index_signature> done) {
   if (timeout <= duration{0}) return done(errc::invalid_argument, 0);
   if (const auto index = self->try_barrier()) return done({}, *index);

@@ -1,0 +1,62 @@
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+
+#include "replication/machines/applier.hpp"
+#include "replication/machines/log_effects.hpp"
+#include "replication/machines/peer_message.hpp"
+
+namespace artillery::replication::machines {
+
+/// L13: what the nodes with `expect` 0 ask of this replica. They are not among the `peer_reports`, so no rule can count
+/// them or wait for them.
+class follower_requests {
+public:
+  /// Whether a follower may cause a digest of this state machine. The entries of its own node wait meanwhile.
+  [[nodiscard]] static bool is_cheap(duration digest_pause) noexcept { return digest_pause <= digest_pause_max; }
+
+  void note(const machine_report& from, time_point now) {
+    requests_.erase(from.self.id.node);
+    if ((from.needs == 0 && from.compares_from == machine_report::no_limit) || requests_.size() >= requests_max) return;
+    requests_[from.self.id.node] = {from.needs, from.compares_from, from.digest_version, now + lifetime};
+  }
+  void expire(const log_step& step) {
+    std::erase_if(requests_, [&step](const auto& each) { return step.is_due(each.second.until); });
+  }
+
+  /// Returns the oldest entry from `first` on that a follower will ask for.
+  [[nodiscard]] std::uint64_t oldest_needed(std::uint64_t first) const noexcept {
+    std::uint64_t oldest = machine_report::no_limit;
+    for (const auto& [node, each] : requests_) {
+      if (each.needs >= first) oldest = std::min(oldest, each.needs);
+    }
+    return oldest;
+  }
+  [[nodiscard]] bool wants_digest(const applier& machine) const {
+    if (requests_.empty() || machine.digests().empty()) return false;
+    const entry_range uncovered{machine.digests().back().index + 1, machine.applied()};
+    return std::ranges::any_of(requests_, [&](const auto& each) {
+      return uncovered.holds(each.second.compares_from) && each.second.digest_version == machine.digest_version();
+    });
+  }
+
+private:
+  static constexpr std::size_t requests_max = 1024;
+  static constexpr duration lifetime = std::chrono::seconds{3};
+  static constexpr duration digest_pause_max = std::chrono::milliseconds{20};
+
+  struct request {
+    std::uint64_t needs = 0;
+    std::uint64_t compares_from = 0;
+    std::uint64_t digest_version = 0;
+    time_point until;
+  };
+
+  std::map<node_id, request> requests_;
+};
+
+}  // namespace artillery::replication::machines
