@@ -10,7 +10,7 @@ artillery_test(node_socket_tests
   SOURCES metrics_test.cpp node_engine_test.cpp node_force_test.cpp node_leave_test.cpp node_restart_test.cpp node_storage_test.cpp node_talk_test.cpp node_backup_test.cpp
     node_test.cpp node_maps_test.cpp node_resize_test.cpp
     node_views_test.cpp node_warnings_test.cpp
-    released_data_test.cpp node_log_test.cpp log_backup_test.cpp
+    released_data_test.cpp node_log_test.cpp log_backup_test.cpp log_adoption_test.cpp
   LINKS node
   LABELS tsan WAITS)
 target_compile_definitions(node_socket_tests PRIVATE RELEASED_DATA="${PROJECT_SOURCE_DIR}/tests/system/released")

@@ -69,6 +69,21 @@ public:
   /// Returns the executor on which completion handlers run, unless they have one of their own.
   [[nodiscard]] const executor_type& get_executor() const noexcept;
 
+  /// Makes the content of this node's state machine the start of the log, which must have no entries yet. The other
+  /// nodes start with empty state machines, and receive a snapshot. Start this call before `async_run`, and wait for it
+  /// only after that. If `last_applied` is 0, the state machine first gets one empty entry with the index 1.
+  /// The call is idempotent: repeat it at each start of this node, at least until it has succeeded.
+  /// Completes: when the chain has accepted the state. The other nodes may not have it yet. There is no time limit.
+  /// Signature: void(std::error_code, std::uint64_t), with the adopted index.
+  /// Errors: `errc::invalid_argument` (the log runs already, or has no state machine). All others also end `async_run`,
+  /// erase nothing, and are explained by `log_status::problem`: `errc::foreign_data` (the log has begun otherwise),
+  /// `errc::unsupported_version`, `errc::machine_failed`, `errc::disk_full`, errors of files.
+  /// Cancellation: all types. The adoption continues while the log runs.
+  template <class Token>
+  auto async_adopt(Token&& token) {
+    return start<index_signature>(&start_adopt, std::forward<Token>(token));
+  }
+
   /// Runs the log, beside `async_run` of its node or replica. Call it only once.
   /// Completes: with `asio::error::operation_aborted` when it is cancelled, or its node or replica has ended; with
   /// `errc::foreign_data` (the machine has entries that the chain lacks); with `errc::invalid_configuration`; with
@@ -228,6 +243,7 @@ private:
           begin(self, std::move(kept)..., std::move(done));
         });
   }
+  static void start_adopt(const driver& self, detail::completion<index_signature> done);
   static void start_run(const driver& self, detail::completion<void(std::error_code)> done);
   static void start_submit(const driver& self, bytes entry, submit_options options,
                            detail::completion<submit_signature> done);

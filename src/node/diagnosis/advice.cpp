@@ -28,7 +28,7 @@ std::string last_resort(const node_step& step) {
   if (step.settings.chains != 0) return condition + ", " + std::string{rebuild_advice};
   if (!step.facts.replica.has_copy && !step.is_chain_replica())
     return ". This node has no data of the chain: if the chain is lost for good, start it with an empty directory (and "
-           "an empty state machine, if any)";
+           "an empty state machine, if any; to continue with its data, call async_adopt in a new cluster)";
   return condition +
          ", run `artillery chain repair --force` here (in a program: node::async_force_chain): a new chain then begins "
          "with the data " +
@@ -210,7 +210,8 @@ std::string explain_lost_data(const lost_copies& lost, const std::string& copies
   if (!is_on_disk) text += ". The chain begins again by itself, empty, once all its nodes run and none has a copy";
   text +=
       ". To begin again now, run `artillery chain restart` at one node (in a program: node::async_change_chain with "
-      "view_change::restart()), or start all nodes with empty directories (and empty state machines, if any)";
+      "view_change::restart()), or start all nodes with empty directories (and empty state machines, if any; to "
+      "continue with the data of one, call async_adopt there)";
   if (here.last_epoch > chain.epoch)
     text += ". The copy at this node is of a later chain, so run the command at another node";
   else if (here.role == replication::role::none && here.last > 0)

@@ -130,14 +130,15 @@ std::string explain_lost_majority(const replication::view& chain, const chain_li
     if (!has_copy)
       text +=
           ". Only if they are lost for good, and no node has a copy of the data, stop these nodes and start them "
-          "again with empty directories (and empty state machines, if any)";
+          "again with empty directories (and empty state machines, if any; to continue with the data of one, call "
+          "async_adopt there)";
     return text;
   }
   return "no majority of the chain's voters is available, so " + unanswered + describe_lost_votes(chain, lives) +
          ". If the lost voters cannot come back" + std::string{lives.uses_keys() ? but_not_keys : ""} +
          ", run `artillery chain repair --force` at one node (in a program: node::async_force_chain). If no node has "
          "a copy of the data, stop these nodes and start them again with empty directories (and empty state machines, "
-         "if any)";
+         "if any; to continue with the data of one, call async_adopt there)";
 }
 
 std::optional<finding> find_private_chain(const chain_lives& lives) {

@@ -52,6 +52,11 @@ std::uint64_t digest_check::flush(const applier& machine, const follower& window
   if (is_known && (machine.digests().empty() || mutant(log_mutation::skips_first_comparison))) has_passed_ = true;
   if (!is_known || machine.digests().empty() || !window.has_checked(step.chain)) return 0;
   const bool is_log_empty = window.newest() == 0;
+  // L12: the comparisons from before the adoption included the adopter.
+  if (!awaits_adopted_ && window.bounds().adopted_at != 0 && machine.applied() == 0) {
+    *this = {};
+    awaits_adopted_ = true;
+  }
   // A doubt about this machine does not end because the other node stops.
   std::erase_if(comparisons_, [&](const auto& each) {
     return !peers.knows(each.first) && !each.second.is_contest &&
@@ -79,6 +84,7 @@ void digest_check::start_over() {
 
 void digest_check::compare(const machine_report& other, const applier& machine, std::uint64_t checked_in,
                            comparison& with) const {
+  if (other.is_adopting) with = {};
   if (other.checked_in != checked_in) return with.awaited.reset();
   if (other.outvoted_at != 0) {
     with = {outcome::outvoted, other.outvoted_at, other.self.at};
@@ -117,7 +123,8 @@ digest_check::tally digest_check::count(const applier& machine, const follower& 
       if (other.can_apply) sum.has_witness = true;
     } else if (with.result == outcome::different) {
       if (is_replica && other.can_apply) ++sum.opposing_replicas;
-      const bool counts = window.newest() == 0 ? is_replica : !has_passed_ && other.can_apply;
+      const bool counts =
+          window.newest() == 0 ? is_replica : !has_passed_ && (other.can_apply || (awaits_adopted_ && is_replica));
       if (with.index == 0 && counts) sum.began_differently = true;
     } else if (with.result == outcome::open && (is_replica || other.checked_in == window.checked_in())) {
       const bool is_ready = other.offer == digest_offer::ready && has_comparable_digests(other, machine);
@@ -128,7 +135,11 @@ digest_check::tally digest_check::count(const applier& machine, const follower& 
 }
 
 void digest_check::judge_start(const tally& sum, bool is_log_empty, const log_step& step) {
-  is_refused_ = sum.began_differently;
+  // L12: no node knows the digest of an empty state. So a difference counts until an equal state has been replaced.
+  const bool still_differs = is_refused_ && std::ranges::any_of(comparisons_, [](const auto& each) {
+                               return each.second.result == outcome::different;
+                             });
+  is_refused_ = awaits_adopted_ ? (sum.began_differently || still_differs) && !sum.has_witness : sum.began_differently;
   if (has_passed_ || is_refused_) return;
   if (!began_at_) began_at_ = step.now;
   if (is_log_empty) {
@@ -191,8 +202,14 @@ void digest_check::explain() {
   if (is_refused_) problem_ += ", so this node serves nothing. Nothing was erased";
   if (worst->result == outcome::outvoted) {
     problem_ += ", which a majority has outvoted. This node is not affected: see the status of the log there";
+  } else if (awaits_adopted_) {
+    problem_ +=
+        ". The log has adopted a database, so all other state machines must begin empty. Move the data of the one that "
+        "is not empty away. To let a snapshot replace this one, stop the node and create the empty file "
+        "'chain/machine/snapshot.unloaded' in its directory";
   } else if (worst->index == 0) {
-    problem_ += ". Give all state machines the same initial data, or start them empty and submit that data as entries";
+    problem_ +=
+        ". Give all state machines the same initial data, or call async_adopt at one node and start the others empty";
   } else {
     problem_ +=
         ". Check that apply is deterministic, and that a changed digest has a new digest_version. Then start the "

@@ -65,6 +65,7 @@ private:
   bool has_passed_ = false;
   bool is_refused_ = false;
   bool is_contested_ = false;
+  bool awaits_adopted_ = false;  // the state machine is at index 0 of an adopted log
   std::optional<time_point> began_at_;
   digest_demand demand_;
   std::uint64_t compares_from_ = machine_report::no_limit;

@@ -27,6 +27,8 @@ struct note_file {
 
 constexpr note_file verdict_file{"diverged", "artillery wrong\n"};
 constexpr note_file initial_file{"initial", "artillery start\n"};
+constexpr note_file adopting_file{"adopting", "artillery adopt\n"};
+constexpr const char* adopted_name = "adopted";
 constexpr note_file reached_file{"reached", "artillery epoch\n"};
 
 }  // namespace
@@ -55,6 +57,8 @@ disk_result disk_worker::run(const disk_job& job) {
   if (is_open_)
     result.stored = {journal_.first(), journal_.last(),  journal_.synced(), journal_.size(), snapshot_,
                      must_load_,       journal_.holes(), outvoted_at_,      initial_,        reached_};
+  result.stored.adopting = adopting_;
+  result.stored.has_adopted = has_adopted_;
   return result;
 }
 
@@ -68,6 +72,9 @@ void disk_worker::perform(const disk::open& /*job*/, disk_result& result) {
   if (const auto found = read_header_if_intact(folder_, initial_file.name, initial_file.magic))
     initial_ = {found->log, found->epoch};
   reached_ = read_header_if_intact(folder_, reached_file.name, reached_file.magic).value_or(position{});
+  if (has_file(folder_, adopting_file.name))
+    adopting_ = read_header_if_intact(folder_, adopting_file.name, adopting_file.magic).value_or(position{});
+  has_adopted_ = has_file(folder_, adopted_name);
   result.problem = journal_.open();
   folder_.remove(snapshot_names::writing);
   const auto report_damage = [&](const char* name) {
@@ -123,6 +130,23 @@ void disk_worker::perform(const disk::set_initial& job, disk_result& /*result*/)
 void disk_worker::perform(const disk::set_reached& job, disk_result& /*result*/) {
   reached_file.write(folder_, job.at);
   reached_ = job.at;
+}
+
+void disk_worker::perform(const disk::begin_adoption& job, disk_result& /*result*/) {
+  constexpr note_file unfinished{"adopting.new", adopting_file.magic};
+  folder_.append(adopting_file.name, {});  // the name alone protects the database, and fits on a full disk
+  unfinished.write(folder_, job.at);
+  folder_.rename(unfinished.name, adopting_file.name);
+  adopting_ = job.at;
+}
+
+void disk_worker::perform(const disk::end_adoption& /*job*/, disk_result& /*result*/) {
+  if (has_file(folder_, adopting_file.name))
+    folder_.rename(adopting_file.name, adopted_name);
+  else
+    folder_.sync(adopted_name);
+  adopting_.reset();
+  has_adopted_ = true;
 }
 
 void disk_worker::perform(const disk::set_verdict& job, disk_result& /*result*/) {

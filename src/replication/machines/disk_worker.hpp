@@ -32,6 +32,8 @@ private:
   void perform(const disk::erase_snapshot& job, disk_result& result);
   void perform(const disk::patch& job, disk_result& result);
   void perform(const disk::set_initial& job, disk_result& result);
+  void perform(const disk::begin_adoption& job, disk_result& result);
+  void perform(const disk::end_adoption& job, disk_result& result);
   void perform(const disk::set_verdict& job, disk_result& result);
   void perform(const disk::set_reached& job, disk_result& result);
 
@@ -45,6 +47,8 @@ private:
   std::uint64_t outvoted_at_ = 0;
   std::optional<versioned_digest> initial_;
   position reached_;
+  std::optional<position> adopting_;
+  bool has_adopted_ = false;
   std::optional<snapshot_info> snapshot_;
   bool must_load_ = false;
   bool is_unsettled_ = false;             // an error has interrupted a change of the snapshots' names

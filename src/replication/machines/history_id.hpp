@@ -15,6 +15,10 @@ struct history_id {
   std::uint64_t first = 0;
   std::uint64_t previous_epoch = 0;  ///< of the entry before `first`; 0: not known
 
+  /// L12: a node without a directory records in this form that it is about to adopt the state at this position.
+  [[nodiscard]] static history_id of_intent(const position& at) noexcept { return {at.log, 0, at.index, UINT64_MAX}; }
+  [[nodiscard]] bool is_intent() const noexcept { return previous_epoch == UINT64_MAX; }
+
   /// A malformed text gives the id of no existing log.
   [[nodiscard]] static history_id from_text(std::string_view text);
   [[nodiscard]] std::string text() const;
@@ -23,6 +27,7 @@ struct history_id {
     if (index >= first) return {log, epoch, index};
     return {log, index + 1 == first ? previous_epoch : 0, index};
   }
+  friend bool operator==(const history_id&, const history_id&) noexcept = default;
 };
 
 }  // namespace artillery::replication::machines

@@ -19,17 +19,24 @@ void initial_digest::flush(const applier& machine, const stored_state& stored, c
     peers.visit_others([&](const node_id&, const machine_report& other, bool) {
       if (other.can_apply) learn(other.digest_version, other.digests);
     });
+    if (own_) learn(own_->version, {{0, own_->value}});
   }
   // Until the first entry, the initial data may change. An error is not retried, so that it delays no other job.
   if (known_ && known_ != stored.initial && machine.applied() > 0 && !std::exchange(is_written_, true))
     step.run(disk::set_initial{*known_});
 }
 
+void initial_digest::note_own(const applier& machine) {
+  if (machine.applied() == 0 && !machine.digests().empty())
+    own_ = {machine.digest_version(), machine.digests().front().value};
+}
+
 void initial_digest::describe(machine_report& into) const {
   std::vector<state_digest>& digests = into.digests;
-  if (!known_ || known_->version != into.digest_version || digests.empty() || digests.front().index == 0) return;
+  const std::optional<versioned_digest>& initial = known_ ? known_ : own_;
+  if (!initial || initial->version != into.digest_version || digests.empty() || digests.front().index == 0) return;
   if (digests.size() == machine_report::digests_max) digests.erase(digests.begin());
-  digests.insert(digests.begin(), {0, known_->value});
+  digests.insert(digests.begin(), {0, initial->value});
 }
 
 }  // namespace artillery::replication::machines

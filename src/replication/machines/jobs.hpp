@@ -72,6 +72,9 @@ struct stored_state {
 
   /// Returns the disk space that the snapshot takes.
   [[nodiscard]] std::uint64_t snapshot_space() const noexcept { return snapshot ? snapshot->size - linked_bytes : 0; }
+  std::optional<position> adopting{};  ///< see `disk::begin_adoption`; all 0 if it is damaged
+  bool has_adopted = false;
+
   /// Returns the entry from which on no damage is known.
   [[nodiscard]] std::uint64_t intact_from() const noexcept { return holes.empty() ? first : holes.back().last + 1; }
 };
@@ -142,12 +145,18 @@ struct set_reached {
 struct set_verdict {
   std::uint64_t outvoted_at = 0;
 };
+/// L12: records that the state machine has data of its own, which is to begin a log at this position; all 0 at first.
+struct begin_adoption {
+  position at{};
+};
+/// Replaces that record by `has_adopted`.
+struct end_adoption {};
 }  // namespace disk
 
-using disk_job =
-    std::variant<disk::open, disk::append, disk::read, disk::trim, disk::reset, disk::read_piece, disk::write_piece,
-                 disk::accept_received, disk::mark_loaded, disk::accept_written, disk::erase_snapshot, disk::patch,
-                 disk::set_initial, disk::set_verdict, disk::set_reached, disk::erase_partial>;
+using disk_job = std::variant<disk::open, disk::append, disk::read, disk::trim, disk::reset, disk::read_piece,
+                              disk::write_piece, disk::accept_received, disk::mark_loaded, disk::accept_written,
+                              disk::erase_snapshot, disk::patch, disk::begin_adoption, disk::end_adoption,
+                              disk::set_initial, disk::set_verdict, disk::set_reached, disk::erase_partial>;
 
 struct disk_result {
   std::error_code error{};

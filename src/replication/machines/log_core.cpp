@@ -6,6 +6,7 @@
 
 #include "artillery/error.hpp"
 #include "replication/interface/epochs.hpp"
+#include "replication/machines/adopted_start.hpp"
 #include "replication/machines/mutant.hpp"
 
 namespace artillery::replication::machines {
@@ -13,41 +14,6 @@ namespace artillery::replication::machines {
 namespace {
 
 constexpr const char* older_release_advice = "a replica runs a release without a replicated log: upgrade it";
-
-log_ending lost_position(const position& own, const position& last) {
-  std::string found = "this node has entries up to " + std::to_string(own.index) + ", but ";
-  if (own.log != 0 && own.log != last.log) {
-    found += "they are not from this chain's log";
-  } else if (own.index > last.index) {
-    found += "the chain's log ends at " + std::to_string(last.index);
-  } else {
-    found += "the chain was continued without the last of them";
-  }
-  return {errc::foreign_data, found +
-                                  ". Nothing was erased. Check that it belongs to this chain. If so, move the "
-                                  "machine's data and the node's folder 'machine' away, and start it again"};
-}
-
-log_ending other_history(std::uint64_t index) {
-  return {errc::foreign_data,
-          "the state machine has entries up to " + std::to_string(index) +
-              ", but its history id shows that they are not those of this chain. Its data may be from before a restore "
-              "or a force, or from another cluster. Nothing was erased. Move that data and the node's folder 'machine' "
-              "away, and start the node with an empty state machine"};
-}
-
-log_ending unknown_state(std::uint64_t index) {
-  return {errc::foreign_data,
-          "the machine has entries up to " + std::to_string(index) +
-              ", but the node's directory has no files of a log, so they may be of another chain. Nothing was erased. "
-              "Start this node with the directory that belongs to the machine, or with an empty machine"};
-}
-
-std::string unchecked_state(std::uint64_t index) {
-  return "the machine continues after entry " + std::to_string(index) +
-         ", but the log's files lack that entry, so only its index was checked. If the chain was forced or restored "
-         "since then, start this node with an empty machine";
-}
 
 }  // namespace
 
@@ -89,6 +55,7 @@ void log_core::cancel(ticket request) {
   submissions_.cancel(request);
   barriers_.cancel(request);
   reads_.cancel(request);
+  adoption_.cancel(request);
 }
 
 void log_core::stop(const log_context& given) {
@@ -98,6 +65,7 @@ void log_core::stop(const log_context& given) {
   submissions_.stop(step);
   barriers_.fail(errc::not_running, step);
   reads_.fail(errc::not_running, step);
+  adoption_.fail(ending_ ? ending_->error : make_error_code(errc::not_running), step);
 }
 
 // --- the chain and the other nodes ---
@@ -117,6 +85,7 @@ void log_core::committed(const window_bounds& bounds, const std::optional<batch>
 }
 
 void log_core::appended(ticket which, const append_outcome& outcome, const log_context& given) {
+  if (adoption_.is_active()) return adoption_.appended(outcome, given.now);
   entries_.has_changed = true;
   const bool was_relief = relief_.finished(which);
   // Only a replica is notified when the window shrinks.
@@ -134,6 +103,7 @@ void log_core::appended(ticket which, const append_outcome& outcome, const log_c
 }
 
 void log_core::queried(ticket which, std::error_code error, const window_page& page, const log_context& given) {
+  if (adoption_.is_active()) return adoption_.queried(error, page, given.now);
   const log_step step = make_step(given);
   entries_.has_changed = true;
   if (follower_.is_poll(which)) mark_all_changed();
@@ -151,6 +121,9 @@ void log_core::queried(ticket which, std::error_code error, const window_page& p
   if (!page.has_position && !mutant(log_mutation::ignores_lost_position))
     ending_ =
         asked == applier_.unchecked_position() ? other_history(asked.index) : lost_position(asked, page.bounds.last);
+  if (applier_.applied() > 0 && applier_.applied() < page.bounds.adopted_at &&
+      !mutant(log_mutation::replaces_older_database))
+    ending_ = older_than_adoption(applied(), page.bounds.adopted_at);
   for (const batch& each : page.batches) take(each, step);
 }
 
@@ -236,6 +209,8 @@ void log_core::finished(ticket which, const disk_result& result, const log_conte
 }
 
 void log_core::finished(machine_result result, const log_context& given) {
+  if (adoption_.is_active()) return adoption_.finished(result, log_);
+  adoption_.check_start(result);
   const log_step step = make_step(given);
   const std::uint64_t next = applier_.applied() + 1;
   entries_.has_changed = true;
@@ -277,6 +252,7 @@ void log_core::flush(const log_context& given) {
   const bool was_steady = is_steady();
   if (!was_steady) mark_all_changed();
   const std::optional<log_step> upkeep = begin(upkeep_, given);
+  if (!ending_ && adoption_.is_pending() && adopts(step)) return;
   if (upkeep && !ending_) tend_failure(*upkeep);
   if (ending_) {
     facts_ = {.has_entries = facts_.has_entries};
@@ -295,6 +271,20 @@ void log_core::flush(const log_context& given) {
   peers_.flush(own_, step);
   changes_.flush(own_, follower_.bounds(), follower_.newest(), peers_, step);
   if (setup_.has_machine) lag_.update(applied(), follower_.bounds().last.index, step.now);
+}
+
+/// L12: returns whether the ordinary start must wait. Calls only expire meanwhile.
+bool log_core::adopts(const log_step& step) {
+  if (adoption_.is_active()) peers_.follow_view(step);
+  ending_ = adoption_.flush(log_, follower_, peers_, step);
+  if (ending_ || !adoption_.is_active()) return false;
+  entries_ = {};
+  log_.flush(0, step);
+  submissions_.expire("this node is adopting its database", step);
+  barriers_.flush(std::nullopt, step);
+  if (backup_.is_asked()) backup_.flush({}, log_.stored(), "it is adopting its database", step);
+  peers_.flush(own_report(), step);
+  return true;
 }
 
 /// `upkeep`: set if that part runs, too.
@@ -328,6 +318,7 @@ void log_core::compare_digests(const log_step& step) {
     applier_.outvote(index, log_);
     digests_ = {};
   }
+  if (follower_.bounds().adopted_at != 0) initial_.note_own(applier_);
   if (works()) initial_.flush(applier_, log_.stored(), peers_, step);
 }
 
@@ -406,7 +397,8 @@ void log_core::catch_up(const machine_report& own, const log_step& step) {
   // An older snapshot would displace the journal.
   if (snapshot_from != 0) snapshot_from = std::max(snapshot_from, log_.stored().first - 1);
   if (damage_.is_stuck() && lost.back().last > applied()) snapshot_from = std::max(snapshot_from, lost.back().last);
-  const bool keeps_state = is_wrong() || (applier_.works() && !applier_.has_tried_digest());
+  const bool keeps_state =
+      is_wrong() || delays_first_snapshot(follower_, own, peers_) || (applier_.works() && !applier_.has_tried_digest());
   repair_.flush({.entries_from = takes_entries() && next < follower_.bounds().first ? next : 0,
                  .snapshot_from = snapshot_from,
                  .uses_snapshot = keeps_state || applier_.uses_snapshot(log_) || !log_.is_settled()},
@@ -456,6 +448,8 @@ void log_core::send_entries(const machine_report& own, const log_step& step) {
     if (repair_.is_stuck() || damage_.is_stuck()) return submissions_.refuse(errc::machine_failed, problem(), step);
     return submissions_.hold("no state machine can apply entries yet: see the status of the logs");
   }
+  if (const auto obstacle = setup_.has_machine ? first_entry_obstacle(follower_, own, peers_, chain_) : std::nullopt)
+    return submissions_.hold(*obstacle);
   const std::uint64_t allowed = peers_.allowed(own);
   submissions_.send(allowed - std::min(allowed, follower_.newest()), next_append(own), step);
 }
@@ -628,6 +622,7 @@ machine_report log_core::own_report() const {
   const bool has_gap = own.is_behind || own.applied + 1 < log_.stored().intact_from();
   own.can_apply = works() && follower_.checked_in() != 0 && !has_gap;
   if (own.needs == 0 && own.state == machine_state::catching_up) own.needs = own.last + 1;
+  own.is_adopting = adoption_.is_active() && !ending_;
   applier_.describe(own);
   initial_.describe(own);
   if (has_gap || facts_.is_blocked || fitness_.is_slow() || digests_.is_refused()) own.offer = digest_offer::none;

@@ -7,6 +7,7 @@
 #include <system_error>
 #include <vector>
 
+#include "replication/machines/adoption.hpp"
 #include "replication/machines/applier.hpp"
 #include "replication/machines/apply_lag.hpp"
 #include "replication/machines/apply_pace.hpp"
@@ -31,12 +32,6 @@
 
 namespace artillery::replication::machines {
 
-/// Why a log cannot continue.
-struct log_ending {
-  std::error_code error;
-  std::string problem;
-};
-
 /// The pure core of a `replicated_log`: see docs/internals/replicated-log.md. It coordinates its parts. Inputs only
 /// note what has happened. Call `flush` at the start, after each group of inputs, and at the deadline.
 class log_core {
@@ -46,6 +41,8 @@ public:
   // --- the user's calls ---
 
   void submit(ticket request, bytes entry, std::optional<time_point> deadline, const log_context& given);
+  /// Call this before the first flush. `barrier_passed` answers it.
+  void adopt(ticket request, const log_context& given) { adoption_.ask(request, make_step(given)); }
   void trim(ticket request, std::uint64_t before, std::optional<time_point> deadline, const log_context& given);
   void barrier(ticket request, std::optional<time_point> deadline, const log_context& given);
   /// Ends like a barrier.
@@ -136,6 +133,7 @@ private:
   /// Returns the context for this part if it must run.
   [[nodiscard]] std::optional<log_step> begin(flush_part& part, const log_context& given) noexcept;
   [[nodiscard]] bool is_steady() const;
+  [[nodiscard]] bool adopts(const log_step& step);
   void flush_entries(const log_step& step, const std::optional<log_step>& upkeep);
   void compare_digests(const log_step& step);
   [[nodiscard]] log_step make_step(const log_context& given) noexcept;
@@ -190,6 +188,7 @@ private:
 
   local_log log_;
   follower follower_;
+  adoption adoption_;
   applier applier_;
   apply_lag lag_;
   apply_pace pace_;

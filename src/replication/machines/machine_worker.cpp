@@ -174,6 +174,7 @@ void admit_restored_snapshot(state_machine& machine, files& folder) {
                     "this node was restored from a backup, but its state machine already has entries up to " +
                         std::to_string(index) +
                         ". Nothing was erased. Move that data away, and start the node with an empty state machine. "
+                        "To continue with that data, call async_adopt in a new cluster with empty directories. "
                         "To let the backup replace that data instead, remove the file " +
                         folder.path_of(snapshot_names::restored)};
 }

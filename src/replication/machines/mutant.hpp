@@ -24,6 +24,13 @@ enum class log_mutation : std::uint8_t {
   window_skips_stalled,     ///< L4: the window waits only for complete replicas
   continues_unrecovered,    ///< L10: a machine that has thrown continues although it cannot recover
   ignores_history_id,       ///< L7: only the index of a machine is checked
+  forgets_adoption,         ///< L12: a start without the call ignores a refused or unfinished adoption
+  adopts_without_snapshot,  ///< L12: a state in memory is adopted before it is durable
+  takes_rival_adoption,     ///< L12: any adoption at the same index counts as this node's
+  adopts_old_history,       ///< L12: the adopted state keeps its history id
+  overtakes_adopter,        ///< L12: a first entry is sent while another node adopts
+  appends_to_one_copy,      ///< L12: entries follow a state with fewer copies than `replicas_min`
+  replaces_older_database,  ///< L12: a snapshot replaces a database whose index lies before the adopted one
   skips_first_comparison,   ///< L8: a machine serves before its digest was compared
   outvoted_serves,          ///< L8: barriers pass at an outvoted machine
   forgets_verdict,          ///< L8: a restart ends the verdict

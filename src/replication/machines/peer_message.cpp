@@ -49,7 +49,7 @@ std::vector<state_digest> take_digests(detail::reader& body) {
 
 void put_later_fields(const machine_report& from, detail::writer& out) {
   out.put(from.is_follower).put(from.has_machine).put_varint(from.replicas_min);
-  out.put(from.is_behind).put(from.can_apply).put(static_cast<std::uint8_t>(from.offer));
+  out.put(from.is_behind).put(from.can_apply).put(from.is_adopting).put(static_cast<std::uint8_t>(from.offer));
   out.put_varint(from.hashes_at).put_varint(from.digest_millis);
   out.put_varint(from.digest_version).put_varint(from.compares_from).put_varint(from.outvoted_at);
   if (from.digest_version != 0) put_digests(from.digests, out);
@@ -67,6 +67,7 @@ void take_later_fields(detail::reader& body, machine_report& from) {
   from.replicas_min = body.take_varint();
   from.is_behind = body.take<bool>();
   from.can_apply = body.take<bool>();
+  from.is_adopting = body.take<bool>();
   from.offer = std::min(static_cast<digest_offer>(body.take<std::uint8_t>()), digest_offer::ready);
   for (std::uint64_t* number :
        {&from.hashes_at, &from.digest_millis, &from.digest_version, &from.compares_from, &from.outvoted_at})

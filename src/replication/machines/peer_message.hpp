@@ -41,9 +41,10 @@ struct machine_report {
   std::vector<state_digest> digests{};
   std::string problem{};
 
-  bool is_of_0_3 = false;  ///< that release does not send the following fields; the first two are derived for it
-  bool is_behind = false;  ///< its journal ends before the window
-  bool can_apply = false;  ///< its machine will apply a new entry without the help of another node
+  bool is_of_0_3 = false;    ///< that release does not send the following fields; the first two are derived for it
+  bool is_behind = false;    ///< its journal ends before the window
+  bool can_apply = false;    ///< its machine will apply a new entry without the help of another node
+  bool is_adopting = false;  ///< L12: it is about to begin the log with its state
   digest_offer offer = digest_offer::none;
   std::uint64_t digest_version = 0;
   std::uint64_t compares_from = no_limit;  ///< it waits for a digest of this index or a later one

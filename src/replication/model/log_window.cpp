@@ -107,10 +107,11 @@ void put_window_row(bytes key, bytes value, record& into) {
 
 objection check_log_append(const machines::log_append& plan, const machines::window_bounds& bounds) {
   if (plan.log != 0 && plan.log != bounds.last.log) {
-    return {errc::foreign_data,
-            "this node has entries of the log " + std::to_string(plan.log) + ", but the chain has " +
-                (bounds.last.log == 0 ? "none" : "the log " + std::to_string(bounds.last.log)) +
-                ". Move the node's data and that of its machine away, or connect it to its own chain"};
+    return {errc::foreign_data, "this node has entries of the log " + std::to_string(plan.log) +
+                                    ", but the chain has " +
+                                    (bounds.last.log == 0 ? "none" : "the log " + std::to_string(bounds.last.log)) +
+                                    ". Connect it to its own chain, or move the node's data and that of its machine "
+                                    "away. To continue with that machine's data, call async_adopt in a new cluster"};
   }
   if (bounds.last.log != 0 && plan.has_machines != bounds.has_machines) {
     return {errc::invalid_configuration,
@@ -141,6 +142,8 @@ objection check_conditions(const machines::log_append& plan, const machines::win
   if (plan.after != 0 && !origins.contains({plan.origin.submitter, plan.after}))
     return {errc::future_version, "the head has not taken the previous append: send both again"};
   if (objection why = check_term(plan, bounds.term)) return why;
+  // L12: the sender must first see enough copies of the adopted state.
+  if (plan.log == 0 && bounds.adopted_at != 0) return {errc::busy, "the log has just adopted a database"};
   if (!plan.ends_at || *plan.ends_at == bounds.last.index) return {};
   return {errc::log_moved, "the log ends at " + std::to_string(bounds.last.index) + ", not at " +
                                std::to_string(*plan.ends_at) + ": pass a barrier, and decide again"};

@@ -17,6 +17,7 @@ namespace artillery::sim {
 class hashing_machine final : public replication::state_machine {
 public:
   explicit hashing_machine(machine& on) : on_{on}, state_{on.directory.entries.written} {
+    if (on.log.adopts && on.log.kind == log_kind::in_memory) state_ = on.log.imported;
     if (!on.log.stores_history) state_.history.clear();
     sound_ = state_;
   }

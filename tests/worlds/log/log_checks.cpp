@@ -38,7 +38,7 @@ void log_checks::on_window(const machine& at, const logs::window_bounds& bounds,
 void log_checks::on_page(const machine& at, const logs::position& own, const logs::window_page& page) {
   on_window(at, page.bounds, page.epoch);
   for (const logs::batch& each : page.batches) on_batch(each, page.epoch);
-  if (page.has_position || own.epoch == foreign_epoch) return;
+  if (page.has_position || own.epoch == foreign_epoch || at.directory.entries.is_irreplaceable) return;
   std::uint64_t committed_in = own.epoch;
   for (const auto& [before, each] : batches_) {
     if (each.batch.holds(own.index) && each.batch.last.epoch == own.epoch) committed_in = each.epoch;
@@ -63,6 +63,9 @@ void log_checks::on_batch(const logs::batch& committed, std::uint64_t seen_in) {
               "entry " + std::to_string(each.index) + " repeats entry " + std::to_string(same.index));
     entries_.emplace(number_of_entry(each), known_entry{epoch, each.index});
   }
+  const auto adopted = adoptions_.find(committed.previous.log);
+  if (adopted != adoptions_.end() && adopted->second.index == committed.previous.index && !ends_.contains(before))
+    ends_.emplace(before, adopted->second);
   const auto found = values_at(ends_, before);
   for (const hashed_state& each : std::vector<hashed_state>{found.begin(), found.end()}) add_states(committed, each);
 }

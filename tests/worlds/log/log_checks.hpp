@@ -48,6 +48,9 @@ public:
 
   // --- what the logs send ---
   void on_append(const logs::log_append& sent);
+  /// Some node has this state, and may offer it for adoption.
+  void on_import(const hashed_state& state) { states_.emplace(state, 0); }
+  void on_adoption(std::uint64_t log, const hashed_state& state) { adoptions_.emplace(log, state); }
   void on_outcome(const logs::batch_origin& of, const logs::append_outcome& outcome);
   [[nodiscard]] const pipeline_totals& pipelined() const noexcept { return pipelined_; }
 
@@ -96,6 +99,7 @@ private:
   outage_checks outages_{of_nodes_};
   copy_checks copies_{of_nodes_};
   progress newest_;
+  std::map<std::uint64_t, hashed_state> adoptions_;  // by the id of their log
   pipeline_totals pipelined_;
   std::map<std::pair<std::uint64_t, std::uint64_t>, std::uint64_t> predecessors_;  // by submitter and number
   std::multimap<place, known_batch> batches_;                                      // by the place before them

@@ -47,6 +47,10 @@ log_process::log_process(world& where, node_process& node, machine& on, log_chec
   const bool has_entries = !intact_entries(on.directory.entries.files).empty();
   node.modules().with_replica(
       [has_entries](replication::core& replica, const auto&) { replica.set_log(true, {.has_entries = has_entries}); });
+  if (on.log.adopts) {
+    requests_.emplace(++last_request_, [this](const log_answer& answer) { adopted_ = answer; });
+    core_.adopt(last_request_, {world_.now(), *this});
+  }
   watch_view();
 }
 
@@ -191,6 +195,7 @@ void log_process::append(logs::ticket which, logs::log_append what, std::optiona
   if (deadline) deadline = on_.clock.local(*deadline);  // the log's core runs on the true time
   pass_on_awaited();
   checks_.on_append(what);
+  if (what.adopted_index != 0) checks_.on_adoption(what.origin.submitter, adopted_state(on_.log.imported));
   const bytes plan = replication::encode_plan(std::move(what));
   node_.call([&](client_program& client, replication::request_id id, time_point now,
                  network_effects& out) { client.execute(id, plan, deadline, now, out); },

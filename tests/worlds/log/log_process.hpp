@@ -44,6 +44,8 @@ public:
   [[nodiscard]] const logs::log_core& core() const noexcept { return core_; }
   [[nodiscard]] const log_workers& workers() const noexcept { return workers_; }
   [[nodiscard]] std::uint64_t submitter() const noexcept { return submitter_; }
+  /// Returns the answer of `async_adopt`, once there is one.
+  [[nodiscard]] const std::optional<log_answer>& adopted() const noexcept { return adopted_; }
   /// Returns the epoch in which the chain has answered last.
   [[nodiscard]] std::uint64_t answered_in() const noexcept { return answered_in_; }
   [[nodiscard]] std::uint64_t steps() const noexcept { return steps_; }
@@ -89,6 +91,7 @@ private:
   log_workers workers_;
   logs::chain_facts chain_;
   logs::copy_facts copy_;  // as the replica knows them
+  std::optional<log_answer> adopted_;
   std::uint64_t answered_in_ = 0;
   std::vector<log_input> deferred_commits_;
   bool is_awaited_ = false;

@@ -34,12 +34,18 @@ struct hashed_state {
   }
 };
 
+/// Returns the state with which a log begins that adopts this one.
+[[nodiscard]] inline hashed_state adopted_state(const hashed_state& imported) {
+  return imported.index == 0 ? imported.after({1, {}}) : imported;
+}
+
 struct log_directory {
   simulated_files files{1};  ///< the folder `machine`
   hashed_state written{};    ///< of a state machine on disk
   hashed_state synced{};
   bool is_damaged = false;
-  bool is_outvoted = false;  ///< the log has stored a verdict, and no snapshot was loaded since
+  bool is_irreplaceable = false;  ///< the database is from elsewhere, so no snapshot may replace it
+  bool is_outvoted = false;       ///< the log has stored a verdict, and no snapshot was loaded since
 };
 
 /// In the history id of a database that was put there from elsewhere.
@@ -57,6 +63,8 @@ struct log_settings {
                                  .apply_timeout = std::chrono::seconds{2},
                                  .snapshot_timeout = std::chrono::seconds{5},
                                  .digest_interval = 10};
+  bool adopts = false;           ///< the program calls `async_adopt` at its start
+  hashed_state imported{};       ///< its database; a state machine in memory reads it at such a start
   bool resumes_applying = true;  ///< while it writes a snapshot
   bool has_own_disk = false;     ///< its data outlasts the loss of the node's directory
   bool has_digest = true;

@@ -54,6 +54,7 @@ logs::disk_result log_workers::perform(const logs::disk_job& job) {
 
 void log_workers::run(logs::machine_job job) {
   if (job.what == logs::machine_job::kind::load_snapshot) loading_ = job.at.index;
+  if (loading_ && on_.directory.entries.is_irreplaceable) checks_.fail(on_, "overwrites a database from elsewhere");
   if (!loading_ && job.what != logs::machine_job::kind::sync) checks_.on_use(on_);
   const duration for_entries = on_.ailments.entry_takes * static_cast<duration::rep>(job.entries.size());
   const time_point ends_at = after(for_entries, job.at.index != 0 ? 100ms : 2ms);

@@ -18,6 +18,7 @@ public:
   /// Begins load and faults, if any machine has a log.
   void begin();
   void end_faults();
+  [[nodiscard]] log_users& users() noexcept { return users_; }
   /// Ends the load, follows the logs' advice, and checks that they converge. `await_chain` runs after restarts.
   void settle(const std::function<void()>& await_chain);
   [[nodiscard]] const log_users::totals& succeeded() const noexcept { return users_.succeeded(); }

@@ -6,6 +6,7 @@
 #include <deque>
 #include <string>
 
+#include "worlds/log/adoption_story.hpp"
 #include "worlds/log/log_year.hpp"
 #include "worlds/nodes/node_load.hpp"
 #include "worlds/nodes/node_lock_user.hpp"
@@ -45,6 +46,9 @@ constexpr std::array counted_steps{"starts",
                                    "slow_disks",
                                    "slow_processes",
                                    "slow_healthy_chains",
+                                   "adoptions",
+                                   "adoptions_interrupted",
+                                   "adoptions_refused",
                                    "log_faults",
                                    "followers_checked",
                                    "snapshots_loaded",
@@ -79,6 +83,7 @@ public:
     if (swarm_.sizes) {
       story_.emplace(world_, cluster_, load_, options_, *swarm_.sizes).stage([this] { log_.begin(); });
     } else {
+      if (!swarm_.growth) adoption_story{world_, cluster_, options_, log_.users()}.stage();
       start_all();
       log_.begin();
       world_.run_for(3s);

@@ -33,6 +33,10 @@ struct entries_call {
   detail::completion<entries_signature> done;
   void fail(std::error_code why) { done(why, {}); }
 };
+struct adopt_call {
+  detail::completion<index_signature> done;
+  void fail(std::error_code why) { done(why, 0); }
+};
 struct trim_call {
   std::uint64_t before = 0;
   detail::completion<void(std::error_code)> done;
@@ -40,7 +44,7 @@ struct trim_call {
 };
 
 struct log_call {
-  std::variant<submit_call, barrier_call, entries_call, trim_call> what;
+  std::variant<submit_call, barrier_call, entries_call, adopt_call, trim_call> what;
   duration timeout = default_timeout;
   ticket number = 0;
 

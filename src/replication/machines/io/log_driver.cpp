@@ -230,6 +230,9 @@ void log_driver::begin(machines::log_call& asked, const machines::log_context& a
   } else if (auto* entries = std::get_if<machines::entries_call>(&asked.what)) {
     reads_.add(asked.number, std::move(entries->done));
     core_.read(asked.number, entries->from, entries->bytes_max, at);
+  } else if (auto* adopt = std::get_if<machines::adopt_call>(&asked.what)) {
+    barriers_.add(asked.number, std::move(adopt->done));
+    core_.adopt(asked.number, at);
   } else if (auto* trim = std::get_if<machines::trim_call>(&asked.what)) {
     trims_.add(asked.number, std::move(trim->done));
     core_.trim(asked.number, trim->before, deadline, at);

@@ -48,6 +48,10 @@ const asio::any_io_executor& replicated_log::get_executor() const noexcept {
   return driver_->user_executor();
 }
 
+void replicated_log::start_adopt(const driver& self, detail::completion<index_signature> done) {
+  self->put({machines::adopt_call{std::move(done)}});
+}
+
 void replicated_log::start_run(const driver& self, detail::completion<void(std::error_code)> done) {
   self->run(std::move(done));
 }

@@ -1,0 +1,28 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <system_error>
+
+#include "replication/log_format/window.hpp"
+
+// The refusals of data that does not belong to the chain's log (L7, L12), with their remedies.
+
+namespace artillery::replication::machines {
+
+/// Why a log cannot continue.
+struct log_ending {
+  std::error_code error;
+  std::string problem;
+};
+
+[[nodiscard]] log_ending lost_position(const position& own, const position& last);
+[[nodiscard]] log_ending other_history(std::uint64_t index);
+[[nodiscard]] log_ending unknown_state(std::uint64_t index);
+[[nodiscard]] log_ending older_than_adoption(std::uint64_t index, std::uint64_t adopted_at);
+/// `is_marked`: the node has the file `adopting`.
+[[nodiscard]] log_ending refused_adoption(const std::string& cause, bool is_marked);
+/// Returns a warning.
+[[nodiscard]] std::string unchecked_state(std::uint64_t index);
+
+}  // namespace artillery::replication::machines

@@ -1,0 +1,106 @@
+// L12: a log that begins with an existing database.
+#include "log_scene.hpp"
+#include "worlds/log/adoption_story.hpp"
+
+namespace artillery::log_scenarios {
+namespace {
+
+void restart_with_database(log_scene& scene, std::size_t node, const sim::hashed_state& content) {
+  scene.restart(node, [&] { sim::import_database(scene.at(node), content, scene.cluster.checks_of_log()); });
+}
+
+std::error_code adoption_at(log_scene& scene, std::size_t node) {
+  scene.await([&] { return scene.log(node).adopted().has_value(); });
+  return scene.log(node).adopted()->error;
+}
+
+void give_rows(log_scene& scene, std::size_t node) {
+  scene.disk(node).written = scene.disk(node).synced = {0, 99};
+  scene.disk(node).is_irreplaceable = true;
+}
+
+}  // namespace
+
+TEST_CASE("an adoption resumes after a power cut at any step", "[sim][log][adoption]") {
+  const log_kind kind = GENERATE(log_kind::in_memory, log_kind::on_disk);
+  log_scene scene{kind, [](sim::machine& each) { each.log.stores_history = true; }};
+  restart_with_database(scene, 0, {0, 7});
+  for (std::uint64_t steps = 0; !scene.log(0).adopted(); ++steps) {
+    REQUIRE(steps < 100);
+    scene.cluster.kill(scene.at(0), true);
+    scene.cluster.start(scene.at(0));
+    scene.world.run_until([&] { return scene.log(0).answered_in() != 0; }, 20s);
+    scene.world.run_until([&, last = scene.log(0).steps() + steps] { return scene.log(0).steps() >= last; }, 1s);
+  }
+  CHECK_FALSE(adoption_at(scene, 0));
+  scene.at(0).log.adopts = false;
+  scene.restart_all();
+  scene.converge();
+  CHECK(scene.log(2).workers().state() == sim::adopted_state({0, 7}));
+}
+
+TEST_CASE("an adoption ends the refusal of different initial data", "[sim][log][adoption]") {
+  log_scene scene{log_kind::on_disk,
+                  [](sim::machine& each) { each.directory.entries.written.hash = each.index == 0 ? 7 : 0; }};
+  scene.await_problem(1, "call async_adopt");
+  restart_with_database(scene, 0, {0, 7});
+  CHECK_FALSE(adoption_at(scene, 0));
+  scene.converge();
+  scene.write(1, 3);
+  CHECK(scene.status(1).problem.empty());
+}
+
+TEST_CASE("an adopted state does not replace the rows of another node", "[sim][log][adoption]") {
+  log_scene scene{log_kind::on_disk};
+  scene.restart(2, [&] { give_rows(scene, 2); });
+  restart_with_database(scene, 0, {40, 7});
+  CHECK_FALSE(adoption_at(scene, 0));
+  scene.await_problem(2, "must begin empty");
+  scene.world.run_for(3s);
+  scene.restart(2, [&] { scene.disk(2) = {}; });
+  scene.converge();
+
+  give_rows(scene, 3);
+  scene.cluster.start(scene.at(3));
+  scene.await_problem(3, "snapshot.unloaded");
+  CHECK(scene.barrier(3) == errc::machine_failed);
+  scene.restart(3, [&] {
+    scene.disk(3).is_irreplaceable = false;
+    scene.disk(3).files.append("snapshot.unloaded", {});
+  });
+  scene.converge();
+}
+
+TEST_CASE("entries wait until an adopted state has replicas_min copies", "[sim][log][adoption]") {
+  log_scene scene{log_kind::on_disk, [](sim::machine& each) { each.config.replicas_min = 2; }};
+  scene.at(1).ailments.hangs = scene.at(2).ailments.hangs = true;
+  restart_with_database(scene, 0, {40, 7});
+  CHECK_FALSE(adoption_at(scene, 0));
+  const sim::log_answer early = scene.answer(scene.users.submit(scene.at(0)));
+  CHECK(early.error == errc::timed_out);
+  CHECK(early.result.problem.find("replicas_min is 2") != std::string::npos);
+  scene.at(1).ailments = scene.at(2).ailments = {};
+  scene.converge();
+  scene.write(0, 1);
+}
+
+TEST_CASE("without a directory, the history id records an adoption and a refusal", "[sim][log][adoption]") {
+  log_scene scene{log_kind::on_disk, [](sim::machine& each) {
+                    each.log.stores_history = true;
+                    if (each.index == 3) each.config.directory.clear();
+                  }};
+  const bool is_late = GENERATE(false, true);
+  if (is_late) scene.write(0, 1);
+  restart_with_database(scene, 3, {0, 7});
+  CHECK(static_cast<bool>(adoption_at(scene, 3)) == is_late);
+  const sim::hashed_state kept = scene.disk(3).synced;
+  scene.restart(3, [&] {
+    scene.disk(3) = {.written = kept, .synced = kept, .is_irreplaceable = true};
+    scene.at(3).log.adopts = !is_late;
+  });
+  if (is_late) return scene.await_problem(3, "was not adopted");
+  CHECK_FALSE(adoption_at(scene, 3));
+  scene.converge();
+}
+
+}  // namespace artillery::log_scenarios
