@@ -1,5 +1,5 @@
 // L12: a log that begins with an existing database.
-#include "log_scene.hpp"
+#include "sim/log_scene.hpp"
 #include "worlds/log/adoption_story.hpp"
 
 namespace artillery::log_scenarios {
@@ -93,11 +93,7 @@ TEST_CASE("without a directory, the history id records an adoption and a refusal
   if (is_late) scene.write(0, 1);
   restart_with_database(scene, 3, {0, 7});
   CHECK(static_cast<bool>(adoption_at(scene, 3)) == is_late);
-  const sim::hashed_state kept = scene.disk(3).synced;
-  scene.restart(3, [&] {
-    scene.disk(3) = {.written = kept, .synced = kept, .is_irreplaceable = true};
-    scene.at(3).log.adopts = !is_late;
-  });
+  scene.restart(3, [&] { scene.at(3).log.adopts = !is_late; });
   if (is_late) return scene.await_problem(3, "was not adopted");
   CHECK_FALSE(adoption_at(scene, 3));
   scene.converge();

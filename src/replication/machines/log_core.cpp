@@ -449,7 +449,7 @@ void log_core::send_entries(const machine_report& own, const log_step& step) {
     return submissions_.hold("no state machine can apply entries yet: see the status of the logs");
   }
   if (const auto obstacle = setup_.has_machine ? first_entry_obstacle(follower_, own, peers_, chain_) : std::nullopt)
-    return submissions_.hold(*obstacle);
+    return submissions_.hold(obstacle->c_str());
   const std::uint64_t allowed = peers_.allowed(own);
   submissions_.send(allowed - std::min(allowed, follower_.newest()), next_append(own), step);
 }

@@ -27,7 +27,11 @@ simulated_modules::simulated_modules(world& where, node_hosts& hosts, machine& o
       random_{random},
       notify_{std::move(notify)},
       last_call_{first_node_call} {
-  if (!on.has_directory()) on.directory = {};
+  if (!on.has_directory()) {
+    const log_directory former = std::exchange(on.directory, {}).entries;
+    if (former.is_irreplaceable)
+      on.directory.entries = {.written = former.written, .synced = former.synced, .is_irreplaceable = true};
+  }
   if (on.directory.id.is_none()) on.directory.id = random_.identity();
   config_.id = on.directory.id;
   prepare_directory();
