@@ -29,6 +29,7 @@ nav:
       - guides/embed-a-node.md
       - guides/operate-an-embedded-node.md
       - guides/state-machine.md
+      - guides/adopt-a-database.md
       - guides/your-engine.md
       - guides/home-network.md
       - guides/shared-state.md

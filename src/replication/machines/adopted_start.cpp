@@ -11,7 +11,7 @@ std::optional<std::string> first_entry_obstacle(const follower& window, const ma
   const window_bounds& bounds = window.bounds();
   if (bounds.last.index > bounds.adopted_at) return std::nullopt;
   const auto is_copy = [&](const machine_report& each) {
-    return each.state == machine_state::complete && each.applied >= bounds.adopted_at;
+    return !each.is_follower && each.state == machine_state::complete && each.applied >= bounds.adopted_at;
   };
   std::size_t copies = is_copy(own) ? 1 : 0;
   std::optional<std::string> obstacle;
@@ -22,9 +22,10 @@ std::optional<std::string> first_entry_obstacle(const follower& window, const ma
   });
   if (bounds.adopted_at == 0)
     return obstacle || peers.knows_all() ? obstacle : "a replica has not answered yet: see the status of the logs";
-  if (copies >= chain.replicas_min || mutant(log_mutation::appends_to_one_copy)) return std::nullopt;
+  const std::size_t required = peers.replicas_min(own, chain);
+  if (copies >= required || mutant(log_mutation::appends_to_one_copy)) return std::nullopt;
   return "the adopted database has " + std::to_string(copies) + " complete copies, and replicas_min is " +
-         std::to_string(chain.replicas_min) + ": wait until more nodes have loaded it";
+         std::to_string(required) + ": wait until more nodes have loaded it";
 }
 
 bool delays_first_snapshot(const follower& window, const machine_report& own, const peer_reports& peers) {

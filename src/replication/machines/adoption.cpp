@@ -37,6 +37,10 @@ void adoption::ask(ticket request, const log_step& step) {
     step.out.report(log_level::error, "async_adopt needs a log with a state machine. Call it once, before async_run");
     return step.out.barrier_passed(request, errc::invalid_argument, 0);
   }
+  if (step.setup.is_follower) {
+    // The log must not run: it would take the database for an empty one.
+    ending_ = stopped_adoption(errc::invalid_configuration, "a follower counts as no copy: set expect to 1 or more");
+  }
   request_ = request;
   is_asked_ = is_active_ = true;
 }

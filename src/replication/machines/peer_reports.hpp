@@ -22,6 +22,7 @@ public:
   void call_ended(ticket which, std::error_code error);
 
   [[nodiscard]] bool is_at_replica() const noexcept { return is_replica_; }
+  [[nodiscard]] std::uint64_t replicas_min(const machine_report& own, const chain_facts& chain) const;
   /// Returns the newest index that may be appended.
   [[nodiscard]] std::uint64_t allowed(const machine_report& own) const;
   /// Asks more often while a replica allows less than this. 0: nothing waits.
@@ -80,7 +81,6 @@ private:
 
   void ask(peer& whom, const machine_report& own, const log_step& step) const;
   [[nodiscard]] std::size_t complete_copies(const machine_report& own, const chain_facts& chain) const;
-  [[nodiscard]] std::uint64_t replicas_min(const machine_report& own, const chain_facts& chain) const;
   void check_contact(const chain_facts& chain);
   template <class Visitor>
   void visit_replicas(const machine_report& own, Visitor visit) const;
