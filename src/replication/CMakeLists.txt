@@ -13,6 +13,7 @@ artillery_library(replication
     machines/digest_schedule.cpp
     machines/applier.cpp machines/barriers.cpp machines/compaction.cpp machines/donor.cpp machines/entry_reads.cpp
     machines/follower.cpp machines/gap_repair.cpp machines/local_log.cpp machines/log_config.cpp machines/log_core.cpp machines/peer_message.cpp
+    machines/known_term.cpp machines/leadership.cpp
     machines/machine_fitness.cpp machines/peer_reports.cpp machines/snapshot_download.cpp machines/submissions.cpp
     machines/backup_source.cpp machines/change_watch.cpp machines/log_backup.cpp
     machines/adopted_start.cpp machines/adoption.cpp machines/foreign_data.cpp

@@ -114,6 +114,8 @@ inline void add_plans_and_queries(std::uint64_t epoch, std::vector<input>& all) 
         write_plan{session_closing{session_id{4}}}, write_plan{upload_opening{"a", 9}},
         write_plan{upload_piece{session_id{4}, 0, "piece"}}, write_plan{upload_ending{session_id{4}, "a", 5, 8, soon}},
         write_plan{chain_size{1, 3, false, {{3, 4}}}},
+        write_plan{machines::log_append{.origin = {7, 1}, .packed = "\1x", .ends_at = 0, .term = epoch}},
+        write_plan{machines::log_append{.origin = {7, 1}, .stored_in = epoch, .candidate = {1, 2}}},
         write_plan{machines::log_append{7, true, {7, 1}, "\1x", 1, 1, epoch, 1000}}}) {
     const bytes body = encode_plan(plan);
     all.push_back(encoded_frame(

@@ -121,6 +121,24 @@ TEST_CASE("only a backup with a log has the new format, and the log is trimmed a
   CHECK(one.restore(1).text() == "a");
 }
 
+TEST_CASE("a restored log still needs a term, and repeats none", "[node][log][backup][terms]") {
+  const bool has_entry = GENERATE(false, true);
+  log_to_back_up one;
+  const std::uint64_t first = one.source.lead().result();
+  if (has_entry) one.source.submit_in(first, "a").result();
+  REQUIRE_FALSE(one.back_up().first);
+  one.source.log->async_resign(first, log_answer<>{one.of.all.context});
+  const std::uint64_t lost = one.source.lead().result();
+  CHECK(lost > first);
+
+  running_log& restored = one.restore(1);
+  CHECK(restored.submit("x").error() == errc::not_leader);
+  const std::uint64_t term = restored.lead().result();
+  CHECK(term > lost);
+  restored.submit_in(term, "b").result();
+  CHECK(restored.text() == (has_entry ? "ab" : "b"));
+}
+
 TEST_CASE("a machine on disk writes a snapshot for a backup", "[node][log][backup]") {
   syncing_text_machine on_disk;
   log_to_back_up one;

@@ -55,6 +55,27 @@ TEST_CASE("each node submits entries, and all have them after a restart of all",
   for (const char* name : {"a", "b", "c"}) CHECK(nodes.at(name).text() == before + "abcd");
 }
 
+TEST_CASE("a leader hands over, and a candidate replaces the next one when its node ends", "[node][log][terms]") {
+  nodes_with_logs nodes;
+  running_log& a = nodes.at("a");
+  const std::uint64_t term = a.lead().result();
+  const auto next = nodes.at("b").lead();
+  a.submit_in(term, "a");
+  const log_answer<> resigned{nodes.of.all.context};
+  a.log->async_resign(term, nodes.node_of("b").status().id, resigned);
+  resigned.result();
+  CHECK(next.result() > term);
+  CHECK(nodes.at("b").machine.text() == "a");
+  nodes.at("b").submit_in(next.result(), "b").result();
+  CHECK(a.submit("x").error() == errc::not_leader);
+
+  const auto last = nodes.at("c").lead();
+  nodes.kill("b");
+  nodes.at("c").submit_in(last.result(), "c").result();
+  CHECK(a.text() == "abc");
+  CHECK(a.log->status().leader == nodes.node_of("c").status().id);
+}
+
 TEST_CASE("a spare node gets a snapshot, follows the views, and becomes a copy", "[node][log]") {
   nodes_with_logs nodes;
   const std::string before = nodes.outgrow_journals();

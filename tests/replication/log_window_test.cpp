@@ -109,6 +109,33 @@ TEST_CASE("release 0.3 reads a predecessor as a trim beyond the log, which it re
         encode_plan(machines::log_append{.packed = "x", .kept_from = (std::uint64_t{1} << 63U) + 5}));
 }
 
+TEST_CASE("a term begins by a compare-and-swap in the newest view, and ends with an adoption",
+          "[replication][window][terms]") {
+  chain_with_window chain;
+  machines::log_append claim{.origin = {7, 1}, .candidate = {1, 2}};
+  CHECK(chain.execute(claim).error == errc::busy);
+  claim.stored_in = chain.newest().epoch;
+  const std::uint64_t term = chain.execute(claim).term;
+  CHECK(chain.execute(claim).error == errc::not_leader);
+  CHECK(chain.page().bounds.term == machines::log_term{term, {1, 2}, 7});
+
+  const machines::log_append adoption{.origin = {9, 1}, .adopted_index = 5};
+  CHECK(chain.execute(adoption).first == 6);
+  CHECK(chain.execute(adoption).first == 6);
+  CHECK(chain.execute({.origin = {11, 1}, .adopted_index = 5}).error == errc::log_moved);
+  CHECK(chain.execute({.log = 9, .origin = {7, 2}, .packed = "\1x", .term = term}).error == errc::not_leader);
+}
+
+TEST_CASE("release 0.3 reads a term as a trim beyond the log, and its refusal names the release",
+          "[replication][window][terms]") {
+  CHECK(encode_plan(machines::log_append{.packed = "x", .term = 3}) ==
+        encode_plan(machines::log_append{.packed = std::string{"\0\3\0\0\0x", 6}, .kept_from = extended_append_mark}));
+  for (const char* text : {"cannot trim the entries before 17293822569102704644: the log ends at 1",
+                           "the head's store has lost or damaged the bounds of the replicated log"})
+    CHECK(append_outcome_of(encode_outcome({.refusal = {errc::future_version, text}})).error ==
+          errc::unsupported_version);
+}
+
 TEST_CASE("an append that does not fit the log is refused with a text", "[replication][window]") {
   chain_with_window chain;
   const auto refusal_of = [&](const machines::log_append& plan) {

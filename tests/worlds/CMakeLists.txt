@@ -58,6 +58,7 @@ artillery_world(nodes
     nodes/node_operator.cpp nodes/node_process.cpp nodes/node_world.cpp nodes/node_year.cpp nodes/quorum_program.cpp
     nodes/slow_machines.cpp nodes/cluster_changes.cpp nodes/size_checks.cpp nodes/size_story.cpp nodes/voter_checks.cpp
     nodes/simulated_modules.cpp nodes/machine.cpp nodes/stored_keys.cpp
+    log/log_leaders.cpp
     log/flush_check.cpp log/follower_checks.cpp log/log_checks.cpp log/log_process.cpp log/log_users.cpp log/log_workers.cpp log/log_year.cpp
     log/adoption_story.cpp log/copy_checks.cpp log/log_operator.cpp
   LINKS artillery_node artillery_sim_chain artillery_sim_discovery artillery_sim_membership)

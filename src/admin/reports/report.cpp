@@ -178,6 +178,8 @@ json log_report(const std::optional<artillery::replication::log_status>& log) {
                       {"problem", one.problem}});
   }
   return {{"state", artillery::replication::to_string(log->state)},
+          {"term", log->term},
+          {"leader", log->leader ? json(artillery::to_string(*log->leader)) : json(nullptr)},
           {"first", log->first},
           {"committed", log->committed},
           {"applied", log->applied},

@@ -37,9 +37,11 @@ const sent_append& append_pipeline::send(std::deque<submitted_entry>& waiting, s
                                          const log_step& step) {
   const std::size_t size_max = std::min(step.setup.piece_size(), may_overlap_ ? full_append_size : SIZE_MAX);
   sent_append next{step.next_ticket(), step.now};
+  const entry_condition condition = waiting.front().condition;
   std::size_t count = 0;
   for (; count < std::min<std::uint64_t>({waiting.size(), count_max, batch_entries_max}); ++count) {
     if (count > 0 && next.size + waiting[count].data.size() > size_max) break;
+    if (count > 0 && !condition.shares_append_with(waiting[count].condition)) break;
     next.size += waiting[count].data.size();
   }
   std::vector<bytes> data;
@@ -52,6 +54,8 @@ const sent_append& append_pipeline::send(std::deque<submitted_entry>& waiting, s
     next.entries.push_back(std::move(waiting.front()));
   }
   what.origin.number = next.number;
+  what.term = condition.term;
+  if (condition.term == 0 || !mutant(term_mutation::continues_after_hole)) what.ends_at = condition.after;
   what.packed = pack_entries(data);
   if (!empty() && !mutant(log_mutation::names_no_predecessor)) what.after = appends_.back().number;
   step.out.append(next.number, std::move(what), deadline == time_point::max() ? std::nullopt : std::optional{deadline});

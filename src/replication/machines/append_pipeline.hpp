@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "replication/machines/log_effects.hpp"
+#include "replication/machines/term_entries.hpp"
 
 namespace artillery::replication::machines {
 
@@ -17,6 +18,7 @@ struct submitted_entry {
   bytes data;
   time_point deadline;
   time_point asked_at{};
+  entry_condition condition{};
   ticket append = 0;  ///< set together with `index`
   std::uint64_t index = 0;
   std::optional<bytes> result{};

@@ -29,8 +29,9 @@ log_step log_core::make_step(const log_context& given) noexcept {
 
 // --- the user's calls ---
 
-void log_core::submit(ticket request, bytes entry, std::optional<time_point> deadline, const log_context& given) {
-  submissions_.submit(request, std::move(entry), deadline, make_step(given));
+void log_core::submit(ticket request, bytes entry, std::optional<time_point> deadline, const log_context& given,
+                      const entry_condition& condition) {
+  submissions_.submit(request, std::move(entry), deadline, make_step(given), condition);
 }
 
 void log_core::trim(ticket request, std::uint64_t before, std::optional<time_point> deadline,
@@ -53,6 +54,7 @@ void log_core::read(ticket request, std::uint64_t from, std::size_t bytes_max, c
 
 void log_core::cancel(ticket request) {
   submissions_.cancel(request);
+  leadership_.cancel(request);
   barriers_.cancel(request);
   reads_.cancel(request);
   adoption_.cancel(request);
@@ -63,6 +65,8 @@ void log_core::stop(const log_context& given) {
   if (ending_) given.out.report(log_level::error, ending_->problem);
   if (ending_) submissions_.refuse(errc::not_running, ending_->problem, step);
   submissions_.stop(step);
+  leadership_.stop(step);
+  abdicate(given);
   barriers_.fail(errc::not_running, step);
   reads_.fail(errc::not_running, step);
   adoption_.fail(ending_ ? ending_->error : make_error_code(errc::not_running), step);
@@ -80,6 +84,7 @@ void log_core::committed(const window_bounds& bounds, const std::optional<batch>
   if (!mutant(log_mutation::flush_misses_commit)) entries_.has_changed = true;
   older_release_.clear();
   follower_.note(bounds);
+  leadership_.known().note(bounds.term, make_step(given));
   if (follower_.checked_in() != 0) check_kind(bounds);
   if (appended) take(*appended, make_step(given));
 }
@@ -98,6 +103,7 @@ void log_core::appended(ticket which, const append_outcome& outcome, const log_c
     follower_.note_trim(submissions_.trims_before(which));
   }
   const log_step step = make_step(given);
+  if (leadership_.appended(which, outcome, step)) return follower_.hint(outcome.error ? 0 : outcome.first - 1);
   submissions_.appended(which, relief_.judge(outcome, follower_.bounds(), step), step);
   follower_.hint(submissions_.newest());
 }
@@ -105,6 +111,7 @@ void log_core::appended(ticket which, const append_outcome& outcome, const log_c
 void log_core::queried(ticket which, std::error_code error, const window_page& page, const log_context& given) {
   if (adoption_.is_active()) return adoption_.queried(error, page, given.now);
   const log_step step = make_step(given);
+  if (leadership_.known().answered(which, error, page, step)) return;
   entries_.has_changed = true;
   if (follower_.is_poll(which)) mark_all_changed();
   const position asked = follower_.answered(which, error, page, step);
@@ -114,6 +121,7 @@ void log_core::queried(ticket which, std::error_code error, const window_page& p
     older_release_ = older_release_advice;
     submissions_.refuse(error, older_release_, step);
     barriers_.fail(error, step);
+    leadership_.refuse(error, step);
   }
   if (error) return;
   check_kind(page.bounds);
@@ -184,6 +192,7 @@ std::optional<peer_message> log_core::receive(const bytes& encoded, const machin
   const bool is_ahead = chain_.epoch != 0 && message->from.checked_in > chain_.epoch;
   if (is_ahead && !are_of_one_chain(message->from.checked_in, chain_.epoch)) return std::nullopt;
   peers_.note(message->from, own, now);
+  leadership_.note(message->from);
   if (message->from.is_follower) follower_requests_.note(message->from, now);
   // The first entry decides the kind of the log. That of a follower must not end the logs of the replicas.
   if (setup_.is_follower && message->from.can_apply && !message->from.is_of_0_3) expect_kind(message->from.has_machine);
@@ -264,6 +273,8 @@ void log_core::flush(const log_context& given) {
     if (!was_steady || !is_steady()) mark_all_changed();
   }
   serve_calls(own_, step);
+  leadership_.flush({own_, peers_, submissions_, follower_.newest()}, step);
+  own_.term = leadership_.report();
   if (backup_.is_asked()) {
     const bool may_wait = own_.state == machine_state::complete && compaction_.problem().empty();
     backup_.flush(held_files(), log_.stored(), may_wait ? std::nullopt : std::optional{problem()}, step);
@@ -623,6 +634,7 @@ machine_report log_core::own_report() const {
   own.can_apply = works() && follower_.checked_in() != 0 && !has_gap;
   if (own.needs == 0 && own.state == machine_state::catching_up) own.needs = own.last + 1;
   own.is_adopting = adoption_.is_active() && !ending_;
+  own.term = leadership_.report();
   applier_.describe(own);
   initial_.describe(own);
   if (has_gap || facts_.is_blocked || fitness_.is_slow() || digests_.is_refused()) own.offer = digest_offer::none;
@@ -642,6 +654,7 @@ log_status log_core::status() const {
                  .entries_failed_at = submissions_.timeouts().failed_at()};
   applier_.describe(now);
   peers_.describe(now);
+  leadership_.describe(now, peers_, chain_);
   now.is_follower = setup_.is_follower;
   return now;
 }

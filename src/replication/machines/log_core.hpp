@@ -23,6 +23,7 @@
 #include "replication/machines/gap_repair.hpp"
 #include "replication/machines/initial_digest.hpp"
 #include "replication/machines/journal_repair.hpp"
+#include "replication/machines/leadership.hpp"
 #include "replication/machines/local_log.hpp"
 #include "replication/machines/log_effects.hpp"
 #include "replication/machines/machine_fitness.hpp"
@@ -40,9 +41,21 @@ public:
 
   // --- the user's calls ---
 
-  void submit(ticket request, bytes entry, std::optional<time_point> deadline, const log_context& given);
   /// Call this before the first flush. `barrier_passed` answers it.
   void adopt(ticket request, const log_context& given) { adoption_.ask(request, make_step(given)); }
+  void submit(ticket request, bytes entry, std::optional<time_point> deadline, const log_context& given,
+              const entry_condition& condition = {});
+  void lead(ticket request, const log_context& given) { leadership_.lead(request, make_step(given)); }
+  void wait_deposed(ticket request, std::uint64_t term, const log_context& given) {
+    leadership_.wait_deposed(request, term, make_step(given));
+  }
+  void resign(ticket request, std::uint64_t term, const node_id& successor, const log_context& given) {
+    leadership_.resign(request, term, successor, submissions_.term(), make_step(given));
+  }
+  /// An entry with a term has failed before it reached the core. That ends this node's term.
+  void entry_dropped() noexcept { submissions_.term().close(); }
+  /// Lets another node lead at once. Its only effects are calls of other nodes. Only `stop` may follow.
+  void abdicate(const log_context& given) { leadership_.abdicate(own_report(), make_step(given)); }
   void trim(ticket request, std::uint64_t before, std::optional<time_point> deadline, const log_context& given);
   void barrier(ticket request, std::optional<time_point> deadline, const log_context& given);
   /// Ends like a barrier.
@@ -122,6 +135,7 @@ public:
   /// Returns what the replica must know, as of the last flush.
   [[nodiscard]] const copy_facts& facts() const noexcept { return facts_; }
   [[nodiscard]] log_status status() const;
+  [[nodiscard]] bool is_leading() const noexcept { return leadership_.is_leading(); }
 
 private:
   /// A part of the flush that can be skipped.
@@ -203,6 +217,7 @@ private:
   follower_requests follower_requests_;
   change_watch changes_;
   submissions submissions_;
+  leadership leadership_;
   window_relief relief_;
   barriers barriers_;
   entry_reads reads_;

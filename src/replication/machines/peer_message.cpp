@@ -47,12 +47,25 @@ std::vector<state_digest> take_digests(detail::reader& body) {
   return digests;
 }
 
+void put_term_report(const term_report& term, detail::writer& out) {
+  out.put_varint(term.number).put(term.is_candidate).put(term.has_ended);
+  if (term.has_ended) out.put(term.successor);
+}
+
+term_report take_term_report(detail::reader& body) noexcept {
+  term_report term{.number = body.take_varint(), .is_candidate = body.take<bool>()};
+  term.has_ended = body.take<bool>();
+  if (term.has_ended) term.successor = body.take_node_id();
+  return term;
+}
+
 void put_later_fields(const machine_report& from, detail::writer& out) {
   out.put(from.is_follower).put(from.has_machine).put_varint(from.replicas_min);
   out.put(from.is_behind).put(from.can_apply).put(from.is_adopting).put(static_cast<std::uint8_t>(from.offer));
   out.put_varint(from.hashes_at).put_varint(from.digest_millis);
   out.put_varint(from.digest_version).put_varint(from.compares_from).put_varint(from.outvoted_at);
   if (from.digest_version != 0) put_digests(from.digests, out);
+  put_term_report(from.term, out);
 }
 
 void take_later_fields(detail::reader& body, machine_report& from) {
@@ -73,6 +86,7 @@ void take_later_fields(detail::reader& body, machine_report& from) {
        {&from.hashes_at, &from.digest_millis, &from.digest_version, &from.compares_from, &from.outvoted_at})
     *number = body.take_varint();
   if (from.digest_version != 0) from.digests = take_digests(body);
+  from.term = take_term_report(body);
 }
 
 bytes encode_whole(const peer_message& message) {

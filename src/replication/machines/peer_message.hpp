@@ -20,6 +20,16 @@ struct state_digest {
 /// Whether a node that waits for a comparison can expect a digest of this one.
 enum class digest_offer : std::uint8_t { none, soon, ready };
 
+/// What a node knows of the newest term (L11).
+struct term_report {
+  std::uint64_t number = 0;
+  bool has_ended = false;
+  node_id successor{};        ///< preferred as the next leader
+  bool is_candidate = false;  ///< the sender is
+
+  friend bool operator==(const term_report&, const term_report&) noexcept = default;
+};
+
 /// What a node tells the others about its copy.
 struct machine_report {
   static constexpr std::size_t digests_max = 4;
@@ -51,6 +61,7 @@ struct machine_report {
   std::uint64_t hashes_at = 0;             ///< index of the digest that it is computing; 0: none
   std::uint64_t digest_millis = 0;         ///< see `digest_schedule::cost`
   std::uint64_t outvoted_at = 0;
+  term_report term{};
   /// L13: the message then omits all that could make it count, also at a node of release 0.3.
   bool is_follower = false;
   bool has_machine = false;

@@ -67,11 +67,13 @@ void peer_reports::ask(peer& whom, const machine_report& own, const log_step& st
   const bool waits = awaited_ != 0 || own.compares_from != machine_report::no_limit;
   duration interval = has_news || is_outdated || whom.is_new || waits ? busy_report_interval : idle_report_interval;
   if (whom.report.allows < awaited_) interval = urgent_report_interval;
+  if (whom.told_term != own.term) interval = {};  // a hand-over waits for it
   if (whom.call != 0 || !step.is_due(whom.asked_at + interval)) return;
   whom.call = step.next_ticket();
   whom.asked_at = step.now;
   whom.told_applied = own.applied;
   whom.told_state = own.state;
+  whom.told_term = own.term;
   whom.told_hashes_at = own.hashes_at;
   step.out.call(whom.call, whom.who.at, encode_peer_message({.from = own}));
 }
@@ -94,6 +96,7 @@ void peer_reports::call_ended(ticket which, std::error_code error) {
     if (error && each.report.state == machine_state::absent) each.report = {};  // it may have started a log since
     if (error != errc::not_running && error != errc::unsupported_version) continue;
     each.is_new = false;
+    each.refused_call = which;
     each.report = {.state = machine_state::absent,
                    .problem = error == errc::not_running ? "it runs no replicated_log: give it one, or replace it"
                                                          : "its release has no replicated log: upgrade it"};

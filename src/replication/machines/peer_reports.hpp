@@ -58,6 +58,11 @@ public:
   }
 
   [[nodiscard]] bool knows(const node_id& node) const { return peers_.contains(node); }
+  /// Returns the newest call at which this replica ran no log; otherwise 0.
+  [[nodiscard]] ticket last_refused_call(const node_id& node) const {
+    const auto found = peers_.find(node);
+    return found == peers_.end() ? 0 : found->second.refused_call;
+  }
   /// Calls `visit(node, report, is_replica)` for each other node.
   template <class Visitor>
   void visit_others(Visitor visit) const {
@@ -77,6 +82,8 @@ private:
     std::uint64_t told_applied = 0;
     std::uint64_t told_hashes_at = 0;
     machine_state told_state = machine_state::unknown;
+    term_report told_term{};
+    ticket refused_call = 0;
   };
 
   void ask(peer& whom, const machine_report& own, const log_step& step) const;

@@ -14,12 +14,16 @@ namespace {
 
 constexpr const char* few_copies_problem = "the entry is appended, but may have fewer copies than replicas_min";
 constexpr const char* lost_entry_problem = "the chain was continued from a copy without this entry";
+constexpr const char* ended_term_problem =
+    "this node does not lead in that term, or an earlier entry of it has failed: call async_lead";
 
 }  // namespace
 
-void submissions::submit(ticket request, bytes entry, std::optional<time_point> deadline, const log_step& step) {
+void submissions::submit(ticket request, bytes entry, std::optional<time_point> deadline, const log_step& step,
+                         const entry_condition& condition) {
   constexpr std::size_t waiting_bytes_max = 16 * entry_size_max;
-  item next{request, std::move(entry), deadline.value_or(time_point::max()), step.now};
+  item next{request, std::move(entry), deadline.value_or(time_point::max()), step.now, condition};
+  if (condition.term != 0 && !add_to_term(next, step)) return;
   if (next.data.size() > entry_size_max) {
     return answer(next, errc::too_large,
                   "the entry has " + std::to_string(next.data.size()) + " bytes, and the limit is " +
@@ -35,6 +39,25 @@ void submissions::submit(ticket request, bytes entry, std::optional<time_point> 
   waiting_.push_back(std::move(next));
 }
 
+bool submissions::add_to_term(item& next, const log_step& step) {
+  if (!term_.takes(next.condition.term)) {
+    step.out.submitted(next.request, errc::not_leader, {.problem = ended_term_problem});
+    return false;
+  }
+  const std::uint64_t last = term_.add();
+  if (std::exchange(next.condition.after, last).value_or(last) == last) return true;
+  answer(next, errc::log_moved, "the entries of this term end at " + std::to_string(last) + ": omit `after`", step);
+  return false;
+}
+
+void submissions::refuse_cut_entries(const log_step& step) {
+  if (!term_.has_cut_entries()) return;
+  for (item& each : waiting_) {
+    if (!term_.may_send(each.condition)) answer(each, errc::not_leader, ended_term_problem, step);
+  }
+  drop_answered();
+}
+
 void submissions::trim(ticket request, log_append what, std::optional<time_point> deadline, const log_step& step) {
   if (trims_.size() >= step.setup.config.waiting_max) return step.out.trimmed(request, errc::would_overflow);
   what.origin.number = step.next_ticket();
@@ -44,9 +67,11 @@ void submissions::trim(ticket request, log_append what, std::optional<time_point
 
 void submissions::cancel(ticket request) {
   std::erase_if(trims_, [request](const auto& each) { return each.second.request == request; });
-  const auto cancel_in = [request](auto& list) {
+  const auto cancel_in = [this, request](auto& list) {
     const auto found = std::ranges::find(list, request, &item::request);
-    if (found != list.end()) found->request = 0;
+    if (found == list.end()) return;
+    found->request = 0;
+    term_.finish(found->condition, true);
   };
   for (std::deque<item>* list : {&waiting_, &placed_, &held_}) cancel_in(*list);
   for (sent_append& each : sent_) cancel_in(each.entries);
@@ -61,6 +86,7 @@ void submissions::drop_answered() {
 }
 
 void submissions::send(std::uint64_t count_max, const log_append& what, const log_step& step) {
+  refuse_cut_entries(step);
   while (sendable() > 0 && step.is_due(sends_at_)) {
     if (count_max == 0 && sent_.empty()) delay_ = "a slow machine holds the writers back: see log_status::others";
     if (count_max <= sent_.entries() || !sent_.is_due(waiting_.size(), waiting_bytes_, step)) return;
@@ -103,8 +129,9 @@ void submissions::fail(sent_append& failed, const append_outcome& outcome, const
 /// Queues the entries of a refused append again, and those of all later ones.
 void submissions::take_back(ticket from, const log_step& step) {
   while (auto refused = sent_.take_newest(from)) {
-    if (refused->first != 0) {
-      for (item& each : refused->entries) answer(each, errc::outcome_unknown, lost_entry_problem, step);
+    for (item& each : refused->entries) {
+      if (refused->first != 0) answer(each, errc::outcome_unknown, lost_entry_problem, step);
+      if (!term_.may_send(each.condition)) answer(each, errc::not_leader, ended_term_problem, step);
     }
     waiting_.insert(mutant(log_mutation::retry_goes_last) ? waiting_.end() : waiting_.begin(),
                     std::make_move_iterator(refused->entries.begin()), std::make_move_iterator(refused->entries.end()));
@@ -150,7 +177,8 @@ void submissions::place_committed(const log_step& step) {
     if (!next->is_confirmed) unconfirmed_.push_back(next->number);
     std::uint64_t index = next->first;
     for (const item& each : next->entries) {
-      if (each.request != 0) placed_.push_back({each.request, {}, each.deadline, each.asked_at, next->number, index});
+      if (each.request != 0)
+        placed_.push_back({each.request, {}, each.deadline, each.asked_at, each.condition, next->number, index});
       ++index;
     }
     delay_.clear();
@@ -217,7 +245,8 @@ void submissions::answer(item& one, std::error_code error, const std::string& pr
   if (request == 0) return;
   if (!error && awaits_outcome(one))
     return held_.push_back(
-        {request, {}, one.deadline, one.asked_at, one.append, one.index, std::move(result), problem});
+        {request, {}, one.deadline, one.asked_at, one.condition, one.append, one.index, std::move(result), problem});
+  term_.finish(one.condition, static_cast<bool>(error));
   if (!error) timeouts_.reset();
   if (error == errc::timed_out || error == errc::outcome_unknown) timeouts_.on_timeout(one.asked_at, step.now);
   step.out.submitted(request, error, {one.index, std::move(result), problem});

@@ -18,7 +18,8 @@ namespace artillery::replication::machines {
 /// The entries that were submitted at this node, from the call to the machine's result (L1), and its calls of `trim`.
 class submissions {
 public:
-  void submit(ticket request, bytes entry, std::optional<time_point> deadline, const log_step& step);
+  void submit(ticket request, bytes entry, std::optional<time_point> deadline, const log_step& step,
+              const entry_condition& condition = {});
   void trim(ticket request, log_append what, std::optional<time_point> deadline, const log_step& step);
   void cancel(ticket request);
   /// Sends waiting entries, until at most `count_max` are in flight. `what` lacks only them.
@@ -36,6 +37,8 @@ public:
   void skip_to(std::uint64_t index, const std::string& problem, const log_step& step);
   /// Ends the entries that were not sent.
   void refuse(std::error_code error, const std::string& problem, const log_step& step);
+  /// L11: ends the entries that were not sent, and that their term no longer allows.
+  void refuse_cut_entries(const log_step& step);
   /// `problem`: of this node.
   void expire(const std::string& problem, const log_step& step);
   void stop(const log_step& step);
@@ -54,6 +57,7 @@ public:
     return trims_.contains(which) ? trims_.at(which).before : 0;
   }
   [[nodiscard]] const timeout_streak& timeouts() const noexcept { return timeouts_; }
+  [[nodiscard]] term_entries& term() noexcept { return term_; }
 
 private:
   using item = submitted_entry;
@@ -62,6 +66,8 @@ private:
     std::uint64_t before = 0;
   };
 
+  /// Gives the entry its place in its term, or answers it.
+  [[nodiscard]] bool add_to_term(item& next, const log_step& step);
   void place_committed(const log_step& step);
   void fail(sent_append& failed, const append_outcome& outcome, const log_step& step);
   void take_back(ticket from, const log_step& step);
@@ -87,6 +93,7 @@ private:
   std::string delay_;                          // why entries wait
   std::map<ticket, open_trim> trims_;          // by their appends
   timeout_streak timeouts_;
+  term_entries term_;
 };
 
 }  // namespace artillery::replication::machines

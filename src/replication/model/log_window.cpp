@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/codec/crc32c.hpp"
+#include "replication/log_format/mutant.hpp"
 #include "replication/model/draft.hpp"
 #include "replication/model/look_up.hpp"
 #include "replication/model/model_fields.hpp"
@@ -130,6 +131,8 @@ objection check_log_append(const machines::log_append& plan, const machines::win
 /// L11: only the holder of the newest term appends entries.
 objection check_term(const machines::log_append& plan, const machines::log_term& newest) {
   if (plan.term == newest.number && (plan.term == 0 || plan.origin.submitter == newest.submitter)) return {};
+  using enum machines::term_mutation;
+  if (mutant(plan.term == 0 ? head_takes_termless : head_ignores_term)) return {};
   if (plan.term != 0)
     return {errc::not_leader, "the term " + std::to_string(plan.term) + " has ended: call async_lead again"};
   return {
@@ -144,7 +147,8 @@ objection check_conditions(const machines::log_append& plan, const machines::win
   if (objection why = check_term(plan, bounds.term)) return why;
   // L12: the sender must first see enough copies of the adopted state.
   if (plan.log == 0 && bounds.adopted_at != 0) return {errc::busy, "the log has just adopted a database"};
-  if (!plan.ends_at || *plan.ends_at == bounds.last.index) return {};
+  if (!plan.ends_at || *plan.ends_at == bounds.last.index || mutant(machines::term_mutation::head_ignores_end))
+    return {};
   return {errc::log_moved, "the log ends at " + std::to_string(bounds.last.index) + ", not at " +
                                std::to_string(*plan.ends_at) + ": pass a barrier, and decide again"};
 }
@@ -348,6 +352,8 @@ plan_outcome append_to_window(const machines::log_append& plan, const head_state
   if (!plan.packed.empty()) {
     expect_no(check_conditions(plan, *bounds, origins));
   } else if (begins_term) {
+    if (plan.log == 0 && bounds->adopted_at != 0)
+      throw plan_refused{{errc::busy, "the log has just adopted a database"}};
     begin_term(plan, on.next.epoch, bounds->term);
   } else if (plan.adopted_index != 0) {
     adopt_state(plan, on, *bounds, into);

@@ -64,6 +64,35 @@ TEST_CASE("entries from each replica reach all machines in one order", "[log]") 
   CHECK(chain.put("k", "v").result().applied);
 }
 
+TEST_CASE("a term ends with a failed entry, and with its log", "[log][terms]") {
+  chain_with_logs chain{2};
+  running_log& first = chain.logs[0];
+  const log_answer<submit_result> conditional{chain.io()};
+  first.log->async_submit("x", {.timeout = 50s, .after = 1}, conditional);
+  CHECK(conditional.error() == errc::log_moved);
+
+  std::uint64_t term = first.lead().result();
+  CHECK(first.lead().result() == term);
+  CHECK(first.figure("log.is_leader") == 1);
+  const auto before = first.submit_in(term, "a");
+  const auto large = first.submit_in(term, std::string(entry_size_max + 1, 'x'));
+  CHECK(first.submit_in(term, "x").error() == errc::not_leader);
+  CHECK(large.error() == errc::too_large);
+  CHECK(before.result().index == 1);
+
+  term = first.lead().result();
+  const auto deposed = first.wait_deposed(term);
+  first.submit_in(term, "x", 0s);
+  CHECK(first.submit_in(term, "x").error() == errc::not_leader);
+  deposed.result();
+
+  first.lead().result();
+  const auto next = chain.logs[1].lead();
+  first.log.reset();
+  chain.logs[1].submit_in(next.result(), "b").result();
+  CHECK(chain.logs[1].text() == "ab");
+}
+
 TEST_CASE("callers that submit from their handlers keep their order, and share appends", "[log]") {
   chain_with_logs chain{3};
   running_log& middle = chain.logs[1];

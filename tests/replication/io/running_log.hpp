@@ -108,6 +108,21 @@ struct running_log {
     log->async_submit(std::move(data), timeout, done);
     return done;
   }
+  log_answer<submit_result> submit_in(std::uint64_t term, bytes data, duration timeout = 50s) {
+    const log_answer<submit_result> done{io};
+    log->async_submit(std::move(data), {.timeout = timeout, .term = term}, done);
+    return done;
+  }
+  log_answer<std::uint64_t> lead() {
+    const log_answer<std::uint64_t> done{io};
+    log->async_lead(done);
+    return done;
+  }
+  log_answer<> wait_deposed(std::uint64_t term) {
+    const log_answer<> done{io};
+    log->async_wait_deposed(term, done);
+    return done;
+  }
   log_answer<std::uint64_t> barrier(duration timeout = 50s) {
     const log_answer<std::uint64_t> done{io};
     log->async_barrier(timeout, done);

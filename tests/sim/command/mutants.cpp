@@ -10,6 +10,7 @@
 #include "membership/maps/map_mutant.hpp"
 #include "membership/mutant.hpp"
 #include "node/mutant.hpp"
+#include "replication/log_format/mutant.hpp"
 #include "replication/machines/mutant.hpp"
 #include "replication/mutant.hpp"
 #include "replication/register/register_mutant.hpp"
@@ -83,6 +84,7 @@ std::vector<room> rooms_with_mutants() {
         return which != leaves_with_last_copy && which != shrink_drops_last_copy && which != shrinks_unconfirmed;
       });
       add_mutants<replication::machines::log_mutation>(one, replication::machines::log_mutation_names, any, any);
+      add_mutants<replication::machines::term_mutation>(one, replication::machines::term_mutation_names, any, any);
       add_mutants<replication::mutation>(one, replication::mutation_names, is_of_recovery, any);
       add_mutants<replication::register_mutation>(
           one, replication::register_mutation_names,

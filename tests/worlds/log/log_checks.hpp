@@ -10,6 +10,7 @@
 
 #include "replication/log_format/window.hpp"
 #include "worlds/log/copy_checks.hpp"
+#include "worlds/log/term_checks.hpp"
 #include "worlds/nodes/health_checks.hpp"
 #include "worlds/nodes/node_checks.hpp"
 
@@ -65,6 +66,7 @@ public:
   void on_read(const machine& at, const replication::committed_entry& found);
 
   [[nodiscard]] copy_checks& copies() noexcept { return copies_; }
+  [[nodiscard]] term_checks& terms() noexcept { return terms_; }
   [[nodiscard]] outage_checks& outages() noexcept { return outages_; }
   void finish();
   /// For a scenario that has made up a position which the chain lacks.
@@ -98,6 +100,7 @@ private:
   node_checks& of_nodes_;
   outage_checks outages_{of_nodes_};
   copy_checks copies_{of_nodes_};
+  term_checks terms_{of_nodes_};
   progress newest_;
   std::map<std::uint64_t, hashed_state> adoptions_;  // by the id of their log
   pipeline_totals pipelined_;

@@ -36,6 +36,7 @@ log_process::log_process(world& where, node_process& node, machine& on, log_chec
           std::ranges::count(chain_.replicas, chain_.self.id, &replication::member::id) > 0)
         checks_.copies().check_window(on_, bounds.first, epoch, world_.now());
       if (appended) checks_.on_batch(*appended, epoch);
+      if (appended) checks_.terms().on_commit(bounds.term, *appended);
       node_.modules().post([this, bounds, appended] { on_committed(bounds, appended); });
     };
     replica.on_called = [this](std::uint64_t caller, const bytes& request) {

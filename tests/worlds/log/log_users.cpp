@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "worlds/nodes/node_process.hpp"
 
@@ -18,18 +19,65 @@ replication::log_status log_status_at(const machine* at) {
 
 log_users::outcome log_users::submit(const machine& at, std::size_t padding) {
   auto into = std::make_shared<outcome::element_type>();
-  begin_submit(at, padding, into);
+  if (forward)
+    forward(padding, into);
+  else
+    begin_submit(at, padding, into);
   return into;
 }
 
-logs::ticket log_users::begin_submit(const machine& at, std::size_t padding, const outcome& into) {
+log_users::outcome log_users::submit_with(const machine& at, const replication::submit_options& options) {
+  auto into = std::make_shared<outcome::element_type>();
+  begin_submit(at, 30, into, options);
+  return into;
+}
+
+log_users::outcome log_users::lead(const machine& at, std::function<void(std::uint64_t)> then) {
+  auto into = std::make_shared<outcome::element_type>();
+  const auto done = [this, &at, into, next = std::move(then)](const log_answer& answer) {
+    *into = answer;
+    if (answer.error) return;
+    checks_.on_use(at);
+    checks_.terms().on_lead(
+        at, answer.result.index,
+        at.log.kind == log_kind::alone ? log_status_at(&at).applied : log_at(at)->workers().state().index);
+    if (next) next(answer.result.index);
+  };
+  log_at(at)->begin([](auto& core, auto request, const auto& step) { core.lead(request, step); }, done);
+  return into;
+}
+
+log_users::outcome log_users::wait_deposed(const machine& at, std::uint64_t term, std::function<void()> then) {
+  auto into = std::make_shared<outcome::element_type>();
+  log_at(at)->begin([term](auto& core, auto request, const auto& step) { core.wait_deposed(request, term, step); },
+                    [into, next = std::move(then)](const log_answer& answer) {
+                      *into = answer;
+                      if (next) next();
+                    });
+  return into;
+}
+
+log_users::outcome log_users::resign(const machine& at, std::uint64_t term, const node_id& successor) {
+  auto into = std::make_shared<outcome::element_type>();
+  log_at(at)->begin(
+      [term, successor](auto& core, auto request, const auto& step) { core.resign(request, term, successor, step); },
+      [into](const log_answer& answer) { *into = answer; });
+  return into;
+}
+
+logs::ticket log_users::begin_submit(const machine& at, std::size_t padding, const outcome& into,
+                                     const replication::submit_options& options) {
   const bytes data{std::to_string(++last_number_) + std::string(padding, ' ')};
+  checks_.terms().on_call(at, last_number_, options);
   return log_at(at)->begin(
-      [data](auto& core, auto request, const auto& step) { core.submit(request, data, step.now + timeout, step); },
-      [this, &at, into, number = last_number_](const log_answer& answer) {
+      [data, options](auto& core, auto request, const auto& step) {
+        core.submit(request, data, step.now + options.timeout, step, {options.after, options.term});
+      },
+      [this, &at, into, number = last_number_, is_hasty = options.timeout < timeout](const log_answer& answer) {
         if (into != nullptr) *into = answer;
         if (!answer.error) ++succeeded_.entries;
-        checks_.outages().on_result(at, outage_checks::call::entry, answer.error);
+        const bool is_outage = !is_hasty && answer.error != errc::not_leader && answer.error != errc::log_moved;
+        checks_.outages().on_result(at, outage_checks::call::entry, is_outage ? answer.error : std::error_code{});
         checks_.on_submitted(log_at(at)->submitter(), number, answer.error, answer.result);
       });
 }

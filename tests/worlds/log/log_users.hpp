@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 
@@ -30,13 +31,22 @@ public:
 
   outcome submit(const machine& at, std::size_t padding = 30);
   /// Submits an entry, and returns the ticket for `log_process::cancel`.
-  logs::ticket begin_submit(const machine& at, std::size_t padding, const outcome& into = {});
+  logs::ticket begin_submit(const machine& at, std::size_t padding, const outcome& into = {},
+                            const replication::submit_options& options = {.timeout = timeout});
+  outcome submit_with(const machine& at, const replication::submit_options& options);
+  /// The term is the index of the answer. `then` gets it, too.
+  outcome lead(const machine& at, std::function<void(std::uint64_t)> then = {});
+  outcome wait_deposed(const machine& at, std::uint64_t term, std::function<void()> then = {});
+  outcome resign(const machine& at, std::uint64_t term, const node_id& successor = {});
   outcome barrier(const machine& at);
   outcome wait_applied(const machine& at, std::uint64_t index);
   outcome try_barrier(const machine& at);
   outcome read(const machine& at, std::uint64_t from);
   outcome trim(const machine& at, std::uint64_t before);
   [[nodiscard]] const totals& succeeded() const noexcept { return succeeded_; }
+
+  /// If this is set, it takes the entries of `submit`, to pass them to a leader.
+  std::function<void(std::size_t padding, const outcome& into)> forward;
 
 private:
   [[nodiscard]] log_process::handler after_barrier(const machine& at, const outcome& into);

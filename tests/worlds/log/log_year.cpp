@@ -43,6 +43,7 @@ void log_year::begin() {
   if (machines_.empty()) return;
   detail::random of_recovery{world_.seed_for("recovery")};
   for (machine* each : machines_) each->log.recovery = static_cast<recovery_kind>(of_recovery.below(3));
+  leaders_.begin(machines_);
   next_burst();
   if (of_waits_.chance(1, 2)) next_wait();
   if (of_pipelines_.chance(1, 2)) next_pipeline();
@@ -210,10 +211,12 @@ void log_year::settle(const std::function<void()>& await_chain) {
   constexpr int rounds_max = 25;  // a machine that has thrown may pause for a minute
   if (machines_.empty()) return;
   has_load_ = false;
+  leaders_.end_load();
   bool has_converged = false;
   for (int round = 0; round < rounds_max; ++round) {
     if (converges()) {
       if (!std::exchange(has_converged, true) && check_followers(world_, cluster_, users_, machines_)) continue;
+      if (leaders_.check_leader(options_.has(fault_family::pause))) continue;
       check_rest();
       return has_damage_ && random_.chance(1, 4) ? lose_all_states() : check_first_comparison();
     }

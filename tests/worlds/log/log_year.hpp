@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "sim/run_options.hpp"
+#include "worlds/log/log_leaders.hpp"
 #include "worlds/log/log_users.hpp"
 #include "worlds/nodes/node_cluster.hpp"
 
@@ -53,6 +54,7 @@ private:
   detail::random of_pipelines_;
   detail::random of_waits_{world_.seed_for("waits")};
   log_users users_;
+  log_leaders leaders_{world_, cluster_, users_};
   std::vector<machine*> machines_;  // with a log
   bool has_load_ = true;
   bool has_faults_ = true;

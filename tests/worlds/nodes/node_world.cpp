@@ -223,6 +223,8 @@ private:
         {"entries", log_.succeeded().entries},
         {"barriers", log_.succeeded().barriers},
         {"entries_read", log_.succeeded().entries_read},
+        {"terms", cluster_.count_of("terms")},
+        {"paused_leaders", cluster_.count_of("paused_leaders")},
         {"pipelined_sent", log_.pipelined().sent},
         {"pipelined_refused", log_.pipelined().refused},
         {"pipelined_orphaned", log_.pipelined().orphaned},

@@ -185,6 +185,15 @@ std::string chain_state_line(const json& status) {
   return field_text(status.value("chain", json::object()), "state") + (remark.empty() ? "" : ": " + remark);
 }
 
+void list_log(output::listing& listing, const json& log) {
+  listing.add("log", field_text(log, "state") + ", " + field_text(log, "applied") + " of " +
+                         field_text(log, "committed") + " entries applied");
+  if (log.value("term", std::uint64_t{0}) == 0) return;
+  const bool has_leader = log.value("leader", json{}).is_string();
+  listing.add("leader", (has_leader ? field_text(log, "leader").substr(0, 8) + " in term " : "none since term ") +
+                            field_text(log, "term"));
+}
+
 void list_only_chain(output::listing& listing, const json& status) {
   const json chain = status.value("chain", json::object());
   const json replica = status.value("replica", json::object());
@@ -202,9 +211,7 @@ void list_only_chain(output::listing& listing, const json& status) {
     listing.add("commit", field_text(replica, "commit"));
     listing.add("dirty", field_text(replica, "dirty_objects") + " objects");
   }
-  if (const json log = status.value("log", json{}); log.is_object())
-    listing.add("log", field_text(log, "state") + ", " + field_text(log, "applied") + " of " +
-                           field_text(log, "committed") + " entries applied");
+  if (const json log = status.value("log", json{}); log.is_object()) list_log(listing, log);
   if (chain.contains("epoch")) listing.add("writes", writes_text(status));
   for (const json& one : status.value("figures", json::array())) listing.add("machine", figures_text(one));
 }

@@ -12,6 +12,7 @@
 #include "artillery/replication/replicated_log.hpp"
 #include "replication/io/pending.hpp"
 #include "replication/machines/log_effects.hpp"
+#include "replication/machines/term_entries.hpp"
 
 // The user's calls of a log, on their way to the core and back.
 
@@ -19,8 +20,24 @@ namespace artillery::replication::machines {
 
 struct submit_call {
   bytes entry;
+  entry_condition condition;
   detail::completion<submit_signature> done;
   void fail(std::error_code why) { done(why, {}); }
+};
+struct lead_call {
+  detail::completion<index_signature> done;
+  void fail(std::error_code why) { done(why, 0); }
+};
+struct deposed_call {
+  std::uint64_t term = 0;
+  detail::completion<void(std::error_code)> done;
+  void fail(std::error_code why) { done(why); }
+};
+struct resign_call {
+  std::uint64_t term = 0;
+  node_id successor;
+  detail::completion<void(std::error_code)> done;
+  void fail(std::error_code why) { done(why); }
 };
 struct barrier_call {
   detail::completion<index_signature> done;
@@ -44,7 +61,8 @@ struct trim_call {
 };
 
 struct log_call {
-  std::variant<submit_call, barrier_call, entries_call, adopt_call, trim_call> what;
+  std::variant<submit_call, lead_call, deposed_call, resign_call, barrier_call, entries_call, adopt_call, trim_call>
+      what;
   duration timeout = default_timeout;
   ticket number = 0;
 

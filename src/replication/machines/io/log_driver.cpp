@@ -121,6 +121,7 @@ void log_driver::on_stop(std::error_code why) {
 
 void log_driver::let_go() noexcept {
   std::unique_lock guard{mutex_};
+  if (chain_) core_.abdicate({clock::now(), *this});
   chain_.reset();
   std::unique_ptr<machines::log_threads> threads = std::move(threads_);
   guard.unlock();
@@ -147,6 +148,7 @@ void log_driver::take_step(time_point now) {
   for (const machines::log_inbox::input& each : taken_inputs_) each(core_, at);
   taken_inputs_.clear();
   calls_.take(taken_calls_);
+  if (has_dropped_entry_ && has_dropped_entry_.exchange(false)) core_.entry_dropped();
   for (machines::log_call& each : taken_calls_) begin(each, at);
   taken_calls_.clear();
   if (!running() || ending_) return;
@@ -211,17 +213,34 @@ void log_driver::put(machines::log_call asked) {
   if (slot.is_connected())
     detail::on_cancel(slot, shared(), [number = asked.number](log_driver& self) { self.cancel(number); });
   const auto taken = calls_.put(asked);
-  if (taken == inbox<machines::log_call>::taken::full) return asked.fail(errc::would_overflow);
+  if (taken == inbox<machines::log_call>::taken::full) {
+    const auto* submit = std::get_if<machines::submit_call>(&asked.what);
+    if (submit != nullptr && submit->condition.term != 0) drop_entry_of_term();
+    return asked.fail(errc::would_overflow);
+  }
   // The step runs after all handlers that are ready now, so their calls share it.
   if (taken == inbox<machines::log_call>::taken::first)
     asio::post(executor(), detail::task::of([self = shared()] { self->wake(); }));
+}
+
+void log_driver::drop_entry_of_term() {
+  if (!has_dropped_entry_.exchange(true)) inputs_->wake();
 }
 
 void log_driver::begin(machines::log_call& asked, const machines::log_context& at) {
   const auto deadline = detail::deadline_after(at.now, asked.timeout);
   if (auto* submit = std::get_if<machines::submit_call>(&asked.what)) {
     submits_.add(asked.number, std::move(submit->done));
-    core_.submit(asked.number, std::move(submit->entry), deadline, at);
+    core_.submit(asked.number, std::move(submit->entry), deadline, at, submit->condition);
+  } else if (auto* lead = std::get_if<machines::lead_call>(&asked.what)) {
+    barriers_.add(asked.number, std::move(lead->done));
+    core_.lead(asked.number, at);
+  } else if (auto* deposed = std::get_if<machines::deposed_call>(&asked.what)) {
+    trims_.add(asked.number, std::move(deposed->done));
+    core_.wait_deposed(asked.number, deposed->term, at);
+  } else if (auto* resign = std::get_if<machines::resign_call>(&asked.what)) {
+    trims_.add(asked.number, std::move(resign->done));
+    core_.resign(asked.number, resign->term, resign->successor, at);
   } else if (auto* barrier = std::get_if<machines::barrier_call>(&asked.what)) {
     barriers_.add(asked.number, std::move(barrier->done));
     if (barrier->index) return core_.wait_applied(asked.number, *barrier->index, deadline, at);
@@ -244,6 +263,7 @@ void log_driver::cancel(ticket number) {
     take_step(now);  // the call may still be in the inbox
     const std::lock_guard guard{mutex_};
     core_.cancel(number);
+    inputs_->wake();  // it may have ended a term or a candidacy
     submits_.fail(number, asio::error::operation_aborted);
     barriers_.fail(number, asio::error::operation_aborted);
     reads_.fail(number, asio::error::operation_aborted);
@@ -272,6 +292,7 @@ log_status log_driver::status() const {
   if (!ending_) return now;
   now.state = ending_->error == asio::error::operation_aborted ? machine_state::absent : machine_state::failed;
   now.problem = ending_->problem;
+  now.leader.reset();
   return now;
 }
 
@@ -288,6 +309,9 @@ void log_driver::visit_metrics(const metric_sink& visit) const {
       gauge("log.complete_others", static_cast<std::uint64_t>(others), "Other replicas that count as copies"),
       gauge("log.problem", now.problem.empty() ? 0 : 1, "1 if the log's status names a problem, else 0"),
       gauge("log.diverged_at", now.diverged_at, "Index at which the digests of two machines differ; 0 if none"),
+      gauge("log.term", now.term, "Newest term that this node knows of; 0 if the log has never had a leader"),
+      gauge("log.has_leader", now.leader ? 1 : 0, "1 if this node knows of a leader, else 0"),
+      gauge("log.is_leader", core_.is_leading() ? 1 : 0, "1 if this node leads, else 0"),
       gauge("log.first", now.first, "Oldest entry that this node keeps"),
       gauge("log.committed", now.committed, "Newest entry that this node knows of"),
       gauge("log.applied", now.applied, "Newest entry that this node's machine has applied"),

@@ -35,6 +35,8 @@ public:
   // --- any thread ---
   using driver_base::run;
   void put(machines::log_call asked);
+  /// Call this before an entry with a term fails outside the core, so that no later one is appended.
+  void drop_entry_of_term();
   /// Returns the index of the newest entry if the barrier has passed.
   [[nodiscard]] std::optional<std::uint64_t> try_barrier() const;
   [[nodiscard]] log_status status() const;
@@ -97,6 +99,7 @@ private:
   // used on any thread
   machines::shared_position applied_;
   mutable std::atomic<bool> has_tried_barrier_{false};  // since the last step
+  std::atomic<bool> has_dropped_entry_{false};          // likewise
   std::atomic<ticket> next_call_{1};
   inbox<machines::log_call> calls_;
 

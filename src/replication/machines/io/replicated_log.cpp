@@ -58,9 +58,25 @@ void replicated_log::start_run(const driver& self, detail::completion<void(std::
 
 void replicated_log::start_submit(const driver& self, bytes entry, submit_options options,
                                   detail::completion<submit_signature> done) {
-  const duration timeout = options.timeout;
-  if (timeout <= duration{0}) return done(errc::invalid_argument, {.problem = "the timeout must be above 0"});
-  self->put({machines::submit_call{std::move(entry), std::move(done)}, timeout});
+  if (options.timeout <= duration{0}) {
+    if (options.term != 0) self->drop_entry_of_term();
+    return done(errc::invalid_argument, {.problem = "the timeout must be above 0"});
+  }
+  self->put({machines::submit_call{std::move(entry), {options.after, options.term}, std::move(done)}, options.timeout});
+}
+
+void replicated_log::start_lead(const driver& self, detail::completion<index_signature> done) {
+  self->put({machines::lead_call{std::move(done)}});
+}
+
+void replicated_log::start_wait_deposed(const driver& self, std::uint64_t term,
+                                        detail::completion<void(std::error_code)> done) {
+  self->put({machines::deposed_call{term, std::move(done)}});
+}
+
+void replicated_log::start_resign(const driver& self, std::uint64_t term, std::optional<node_id> successor,
+                                  detail::completion<void(std::error_code)> done) {
+  self->put({machines::resign_call{term, successor.value_or(node_id{}), std::move(done)}});
 }
 
 void replicated_log::start_wait_applied(const driver& self, std::uint64_t index, duration timeout,
