@@ -15,6 +15,7 @@ artillery_library(replication
     machines/follower.cpp machines/gap_repair.cpp machines/local_log.cpp machines/log_config.cpp machines/log_core.cpp machines/peer_message.cpp
     machines/known_term.cpp machines/leadership.cpp
     machines/machine_fitness.cpp machines/peer_reports.cpp machines/snapshot_download.cpp machines/submissions.cpp
+    machines/donor_choice.cpp machines/piece_window.cpp machines/snapshot_holds.cpp
     machines/backup_source.cpp machines/change_watch.cpp machines/log_backup.cpp
     machines/adopted_start.cpp machines/adoption.cpp machines/foreign_data.cpp
     machines/digest_check.cpp machines/history_id.cpp machines/initial_digest.cpp machines/journal_patch.cpp

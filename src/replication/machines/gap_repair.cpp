@@ -5,13 +5,13 @@
 
 namespace artillery::replication::machines {
 
-void gap_repair::flush(const copy_gap& gap, const machine_report& own, const peer_reports& peers,
+void gap_repair::flush(const copy_gap& gap, const machine_report& own, const peer_reports& peers, local_log& log,
                        const log_step& step) {
   const bool lacks_entries =
       gap.entries_from != 0 &&
       (download_.is_active() || (!fetch(gap.entries_from, own, peers, step) && peers.knows_all()));
   const std::uint64_t lowest = std::max(lacks_entries ? gap.entries_from : 0, gap.snapshot_from);
-  if (step.setup.has_machine && !gap.uses_snapshot) download_.flush(lowest, own, peers, step);
+  if (step.setup.has_machine && !gap.uses_snapshot) download_.flush(lowest, own, peers, log, step);
 
   problem_.clear();
   const bool is_refused = download_.is_refused(step);
@@ -21,7 +21,7 @@ void gap_repair::flush(const copy_gap& gap, const machine_report& own, const pee
   if (is_refused) {
     problem_ =
         "this node needs a snapshot, but the other nodes refuse it. See the status of their logs, or wait until their "
-        "backups end";
+        "backups and transfers end";
     return;
   }
   problem_ = "this node lacks entry " + std::to_string(own.applied + 1) +

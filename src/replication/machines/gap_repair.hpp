@@ -20,11 +20,12 @@ struct copy_gap {
 /// Closes a gap from other nodes: with entries of a journal, or else with a snapshot.
 class gap_repair {
 public:
-  void flush(const copy_gap& gap, const machine_report& own, const peer_reports& peers, const log_step& step);
+  void flush(const copy_gap& gap, const machine_report& own, const peer_reports& peers, local_log& log,
+             const log_step& step);
   /// `has_entries`: the reply has continued the journal.
   void call_ended(ticket which, const std::optional<peer_message>& reply, bool has_entries, const log_step& step);
-  void on_written(ticket which, const disk_result& result, local_log& log, const log_step& step) {
-    download_.on_written(which, result, log, step);
+  void on_written(ticket which, const disk_result& result, const log_step& step) {
+    download_.on_written(which, result, step);
   }
 
   [[nodiscard]] const snapshot_download& download() const noexcept { return download_; }

@@ -15,6 +15,9 @@ std::string log_config::validate() const {
   if (!is_timeout(snapshot_timeout)) return "snapshot_timeout must be above 0, and at most a year";
   if (digest_interval == 0) return "digest_interval must be above 0";
   if (waiting_max == 0) return "waiting_max must be above 0";
+  if (snapshot_bytes_per_second != 0 && snapshot_bytes_per_second < 1024)
+    return "invalid snapshot_bytes_per_second " + std::to_string(snapshot_bytes_per_second) +
+           ": expected at least 1024, or 0 for no limit";
   return {};
 }
 

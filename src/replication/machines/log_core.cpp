@@ -57,6 +57,7 @@ void log_core::cancel(ticket request) {
   leadership_.cancel(request);
   barriers_.cancel(request);
   reads_.cancel(request);
+  snapshots_.cancel(request);
   adoption_.cancel(request);
 }
 
@@ -69,6 +70,7 @@ void log_core::stop(const log_context& given) {
   abdicate(given);
   barriers_.fail(errc::not_running, step);
   reads_.fail(errc::not_running, step);
+  snapshots_.fail(errc::not_running, step);
   adoption_.fail(ending_ ? ending_->error : make_error_code(errc::not_running), step);
 }
 
@@ -162,13 +164,13 @@ void log_core::called(std::uint64_t caller, const bytes& request, const log_cont
   const machine_report own = own_report();
   peer_message message = receive(request, own, given.now).value_or(peer_message{});
   if (changes_.hold(caller, message, given.now)) return;
-  const bool is_doubtful = digests_.is_contested() || applier_.outvoted_at() != 0;
-  if (is_wrong() || (is_doubtful && message.what == peer_message::kind::snapshot))
+  if (is_wrong() || (!may_donate() && message.what == peer_message::kind::snapshot))
     message.what = peer_message::kind::report;
   const bool is_snapshot_held = holds_files_ && log_.usable_snapshot();
   const bool can_snapshot =
       setup_.has_machine && !is_snapshot_held && own.state == machine_state::complete && compaction_.problem().empty();
-  donor_.serve(caller, message, own, can_snapshot, log_, make_step(given));
+  const auto supply = applier_.is_writing_snapshot() ? snapshot_supply::in_progress : snapshot_supply::on_request;
+  donor_.serve(caller, message, own, can_snapshot ? supply : snapshot_supply::none, log_, make_step(given));
 }
 
 void log_core::call_ended(ticket which, std::error_code error, const bytes& answer, const log_context& given) {
@@ -193,6 +195,7 @@ std::optional<peer_message> log_core::receive(const bytes& encoded, const machin
   if (is_ahead && !are_of_one_chain(message->from.checked_in, chain_.epoch)) return std::nullopt;
   peers_.note(message->from, own, now);
   leadership_.note(message->from);
+  donor_.holds().note_report(message->from, now, setup_);
   if (message->from.is_follower) follower_requests_.note(message->from, now);
   // The first entry decides the kind of the log. That of a follower must not end the logs of the replicas.
   if (setup_.is_follower && message->from.can_apply && !message->from.is_of_0_3) expect_kind(message->from.has_machine);
@@ -212,7 +215,7 @@ void log_core::finished(ticket which, const disk_result& result, const log_conte
   applier_.on_read(which, result, log_, step.now);
   reads_.on_read(which, result, step);
   backup_.on_read(which, result);
-  repair_.on_written(which, result, log_, step);
+  repair_.on_written(which, result, step);
   damage_.finished(which, result, step);
   if (donor_.awaits(which)) donor_.on_read(which, result, own_report(), step);
 }
@@ -227,6 +230,7 @@ void log_core::finished(machine_result result, const log_context& given) {
   applier_.finished(result, log_, step);
   if (result.error == errc::foreign_data) ending_ = {result.error, result.problem};
   if (result.of == machine_job::kind::write_snapshot) compaction_.snapshot_written(result, log_, step.now);
+  if (result.of == machine_job::kind::write_snapshot && result.error) snapshots_.fail(result.error, step);
   if (result.of == machine_job::kind::apply && !result.error)
     submissions_.note_results(next, std::move(result.results));
   if (result.has_recovered && !result.error) {
@@ -303,8 +307,10 @@ void log_core::flush_entries(const log_step& step, const std::optional<log_step>
   if (upkeep) peers_.follow_view(*upkeep);
   if (upkeep) follower_requests_.expire(*upkeep);
   if (upkeep && log_.is_open() && setup_.has_machine) compare_digests(*upkeep);
+  if (upkeep && log_.is_open()) tend_snapshot(*upkeep);
   if (log_.is_open()) tend_copy(step);
   own_ = own_report();
+  if (upkeep) donor_.flush(own_, *upkeep);
   if (has_started()) {
     const std::uint64_t next = takes_entries() ? log_.end().index + 1 : 0;
     follower_.poll_window(own_position(), applier_.unchecked_position(), next, step);
@@ -333,6 +339,14 @@ void log_core::compare_digests(const log_step& step) {
   if (works()) initial_.flush(applier_, log_.stored(), peers_, step);
 }
 
+void log_core::tend_snapshot(const log_step& step) {
+  const snapshot_info stored = log_.usable_snapshot().value_or(snapshot_info{});
+  if (applier_.has_failed() || is_wrong()) snapshots_.fail(errc::machine_failed, step);
+  if (works() && !log_.is_erasing_snapshot() && snapshots_.answer(applied(), stored.at.index, step))
+    donor_.holds().reserve(stored, step);
+  donor_.holds().update(log_, works() && follower_.checked_in() != 0, applier_.is_writing_snapshot(), step);
+}
+
 void log_core::tend_copy(const log_step& step) {
   backup_.check_growth(log_.stored(), step);
   if (backup_.has_failed()) holds_files_ = false;
@@ -341,7 +355,8 @@ void log_core::tend_copy(const log_step& step) {
     if (is_checked && !holds_files_) compaction_.trim({follower_.bounds().kept_from, 0}, log_, step);
     return;
   }
-  file_demand demand = donor_.demand(step);
+  file_demand demand = donor_.holds().demand();
+  demand.snapshot_from = std::max(demand.snapshot_from, snapshots_.wanted());
   demand.entries_from = peers_.oldest_needed(log_.stored().first);
   demand.is_backup = holds_files_;
   // A full disk must get space for the entries that lead to the first comparison.
@@ -413,7 +428,7 @@ void log_core::catch_up(const machine_report& own, const log_step& step) {
   repair_.flush({.entries_from = takes_entries() && next < follower_.bounds().first ? next : 0,
                  .snapshot_from = snapshot_from,
                  .uses_snapshot = keeps_state || applier_.uses_snapshot(log_) || !log_.is_settled()},
-                own, peers_, step);
+                own, peers_, log_, step);
 }
 
 /// Returns where the journal must begin anew, if it must.
@@ -605,8 +620,8 @@ const std::string& log_core::problem() const noexcept {
   if (is_wrong()) return applier_.has_wrong_state() ? applier_.problem() : digests_.problem();
   if (!applier_.has_failed() && damage_.is_stuck() && !repair_.download().is_active()) return damage_.problem();
   if (!applier_.has_failed() && !repair_.problem().empty()) return repair_.problem();
-  for (const std::string* each :
-       {&applier_.problem(), &log_.problem(), &fitness_.problem(), &digests_.problem(), &older_release_}) {
+  for (const std::string* each : {&applier_.problem(), &log_.problem(), &fitness_.problem(), &digests_.problem(),
+                                  &older_release_, &donor_.problem()}) {
     if (!each->empty()) return *each;
   }
   return peers_.problem().empty() ? compaction_.problem() : peers_.problem();
@@ -635,6 +650,8 @@ machine_report log_core::own_report() const {
   if (own.needs == 0 && own.state == machine_state::catching_up) own.needs = own.last + 1;
   own.is_adopting = adoption_.is_active() && !ending_;
   own.term = leadership_.report();
+  if (may_donate() && !log_.is_erasing_snapshot()) own.offers = tag_of(log_.usable_snapshot());
+  if (log_.stored().partial) own.receives = tag_of(log_.stored().partial->of);
   applier_.describe(own);
   initial_.describe(own);
   if (has_gap || facts_.is_blocked || fitness_.is_slow() || digests_.is_refused()) own.offer = digest_offer::none;
@@ -646,12 +663,14 @@ log_status log_core::status() const {
                  .first = first(),
                  .committed = follower_.newest(),
                  .applied = applied(),
-                 .disk_bytes = log_.stored().journal_bytes + log_.stored().snapshot.value_or(snapshot_info{}).size,
+                 .disk_bytes = log_.stored().journal_bytes + log_.stored().snapshot_space(),
                  .snapshot_bytes_left = repair_.download().bytes_left(),
                  .diverged_at = applier_.outvoted_at() != 0 ? applier_.outvoted_at() : digests_.diverged_at(),
                  .problem = problem(),
                  .applies_late = lag_.is_late(),
                  .entries_failed_at = submissions_.timeouts().failed_at()};
+  now.snapshot_bytes_sent = donor_.bytes_sent();
+  now.snapshot_bytes_received = repair_.download().bytes_received();
   applier_.describe(now);
   peers_.describe(now);
   leadership_.describe(now, peers_, chain_);

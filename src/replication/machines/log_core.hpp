@@ -28,6 +28,7 @@
 #include "replication/machines/log_effects.hpp"
 #include "replication/machines/machine_fitness.hpp"
 #include "replication/machines/peer_reports.hpp"
+#include "replication/machines/snapshot_requests.hpp"
 #include "replication/machines/submissions.hpp"
 #include "replication/machines/window_relief.hpp"
 
@@ -64,6 +65,11 @@ public:
   }
   /// Waits until there is an entry. `from` 0 is the oldest one.
   void read(ticket request, std::uint64_t from, std::size_t bytes_max, const log_context& given);
+  /// Answered by `barrier_passed`.
+  void snapshot(ticket request, const log_context& given) {
+    snapshots_.add(request, make_step(given));
+    mark_all_changed();
+  }
   /// Somebody has called `try_barrier` since the last flush.
   void barrier_tried(time_point now) noexcept { pace_.note_caller(now); }
   /// The call gets no answer.
@@ -93,13 +99,14 @@ public:
   /// The machine has made progress in that job.
   void machine_progressed(machine_job::kind of, time_point now) noexcept {
     applier_.note_progress(of, now);
+    if (of == machine_job::kind::write_snapshot) compaction_.snapshot_progressed(now);
     mark_all_changed();
   }
 
   // --- the space budget ---
 
   void measured(const disk_usage& disk) noexcept {
-    if (compaction_.measured(disk, log_)) entries_.has_changed = true;
+    if (compaction_.measured(disk, applier_, log_)) entries_.has_changed = true;
   }
   [[nodiscard]] space_claim claim() const noexcept { return compaction::claim(applier_, log_); }
 
@@ -155,6 +162,10 @@ private:
   void expect_kind(bool has_machines);
   void take(const batch& next, const log_step& step);
   [[nodiscard]] std::optional<peer_message> receive(const bytes& encoded, const machine_report& own, time_point now);
+  void tend_snapshot(const log_step& step);
+  [[nodiscard]] bool may_donate() const noexcept {
+    return !is_wrong() && !digests_.is_contested() && applier_.outvoted_at() == 0;
+  }
   void tend_copy(const log_step& step);
   void tend_failure(const log_step& step);
   void watch_blockage(const log_step& step);
@@ -213,6 +224,7 @@ private:
   digest_check digests_;
   initial_digest initial_;
   donor donor_;
+  snapshot_requests snapshots_;
   peer_reports peers_;
   follower_requests follower_requests_;
   change_watch changes_;

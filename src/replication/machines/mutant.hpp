@@ -11,42 +11,50 @@ namespace artillery::replication::machines {
 /// Mistakes in the rules of the replicated log, as mutants. The simulator must find each of them.
 enum class log_mutation : std::uint8_t {
   none,
-  retry_goes_last,          ///< L1: refused entries are queued behind later ones
-  repeats_unknown,          ///< L1: entries with an unknown outcome are sent again
-  applies_whole_batch,      ///< L2: a machine that continues within a batch gets all of it
-  barrier_shares_query,     ///< L3: a barrier uses a query that began before it
-  barrier_skips_apply,      ///< L3: a barrier ends when the journal has the entries
-  window_ignores_sync,      ///< L4: the window is trimmed behind entries that are not on disk yet
-  trims_behind_applied,     ///< L5: the journal is trimmed behind what the machine has not made durable
-  applies_in_snapshot,      ///< L6: entries are applied before the machine has fixed the state of its snapshot
-  forgets_partial_load,     ///< L6: a load that a crash interrupted is not repeated
-  ignores_lost_position,    ///< L7: a node continues with entries that the chain lacks
-  window_skips_stalled,     ///< L4: the window waits only for complete replicas
-  continues_unrecovered,    ///< L10: a machine that has thrown continues although it cannot recover
-  ignores_history_id,       ///< L7: only the index of a machine is checked
-  forgets_adoption,         ///< L12: a start without the call ignores a refused or unfinished adoption
-  adopts_without_snapshot,  ///< L12: a state in memory is adopted before it is durable
-  takes_rival_adoption,     ///< L12: any adoption at the same index counts as this node's
-  adopts_old_history,       ///< L12: the adopted state keeps its history id
-  overtakes_adopter,        ///< L12: a first entry is sent while another node adopts
-  appends_to_one_copy,      ///< L12: entries follow a state with fewer copies than `replicas_min`
-  replaces_older_database,  ///< L12: a snapshot replaces a database whose index lies before the adopted one
-  skips_first_comparison,   ///< L8: a machine serves before its digest was compared
-  outvoted_serves,          ///< L8: barriers pass at an outvoted machine
-  forgets_verdict,          ///< L8: a restart ends the verdict
-  digest_takes_late_index,  ///< L8: a digest that resumes gets the index at which it ends
-  repairs_during_digest,    ///< L8: loads and recoveries do not wait for a running digest
-  digests_never_rest,       ///< L8: a slow digest is computed at each multiple of the interval
-  digests_meet_by_chance,   ///< L8: each node chooses the indexes of its digests by its own timer
-  ignores_digest_version,   ///< L8: digests of different versions are compared
-  appends_for_nobody,       ///< L1: entries are sent although no machine can apply them
-  waits_for_follower,       ///< L13: the writers wait for the state machine of a follower
-  follower_is_copy,         ///< L13: a follower counts as a complete replica
-  wait_ends_early,          ///< `async_wait_applied` ends one entry too early
-  resets_before_repair,     ///< L9: a damaged journal is emptied, and then copied
-  names_no_predecessor,     ///< L1: the head may take an append although it has refused the one before
-  resends_behind_unknown,   ///< L1: the appends behind one with an unknown outcome count as refused
-  flush_misses_commit,      ///< a commit does not mark the entries as changed
+  retry_goes_last,           ///< L1: refused entries are queued behind later ones
+  repeats_unknown,           ///< L1: entries with an unknown outcome are sent again
+  applies_whole_batch,       ///< L2: a machine that continues within a batch gets all of it
+  barrier_shares_query,      ///< L3: a barrier uses a query that began before it
+  barrier_skips_apply,       ///< L3: a barrier ends when the journal has the entries
+  window_ignores_sync,       ///< L4: the window is trimmed behind entries that are not on disk yet
+  trims_behind_applied,      ///< L5: the journal is trimmed behind what the machine has not made durable
+  applies_in_snapshot,       ///< L6: entries are applied before the machine has fixed the state of its snapshot
+  forgets_partial_load,      ///< L6: a load that a crash interrupted is not repeated
+  forgets_partial_snapshot,  ///< L6: a receiver that restarts begins its transfer again
+  leaves_silent_donor,       ///< L6: a receiver does not wait for its donor
+  drops_silent_receiver,     ///< L6: a donor keeps its snapshot only while requests arrive
+  restart_ends_hold,         ///< L6: a donor that restarts erases its snapshot
+  replaces_sent_snapshot,    ///< L6: a donor writes a newer snapshot during a transfer
+  limits_snapshot_duration,  ///< L6: progress does not restart `snapshot_timeout`
+  full_receiver_asks,        ///< L6: a receiver without space keeps asking for snapshots
+  rate_saves_up,             ///< a donor that was idle exceeds its rate limit
+  ignores_lost_position,     ///< L7: a node continues with entries that the chain lacks
+  window_skips_stalled,      ///< L4: the window waits only for complete replicas
+  continues_unrecovered,     ///< L10: a machine that has thrown continues although it cannot recover
+  ignores_history_id,        ///< L7: only the index of a machine is checked
+  forgets_adoption,          ///< L12: a start without the call ignores a refused or unfinished adoption
+  adopts_without_snapshot,   ///< L12: a state in memory is adopted before it is durable
+  takes_rival_adoption,      ///< L12: any adoption at the same index counts as this node's
+  adopts_old_history,        ///< L12: the adopted state keeps its history id
+  overtakes_adopter,         ///< L12: a first entry is sent while another node adopts
+  appends_to_one_copy,       ///< L12: entries follow a state with fewer copies than `replicas_min`
+  replaces_older_database,   ///< L12: a snapshot replaces a database whose index lies before the adopted one
+  skips_first_comparison,    ///< L8: a machine serves before its digest was compared
+  outvoted_serves,           ///< L8: barriers pass at an outvoted machine
+  forgets_verdict,           ///< L8: a restart ends the verdict
+  digest_takes_late_index,   ///< L8: a digest that resumes gets the index at which it ends
+  repairs_during_digest,     ///< L8: loads and recoveries do not wait for a running digest
+  digests_never_rest,        ///< L8: a slow digest is computed at each multiple of the interval
+  digests_meet_by_chance,    ///< L8: each node chooses the indexes of its digests by its own timer
+  ignores_digest_version,    ///< L8: digests of different versions are compared
+  appends_for_nobody,        ///< L1: entries are sent although no machine can apply them
+  waits_for_follower,        ///< L13: the writers wait for the state machine of a follower
+  follower_is_copy,          ///< L13: a follower counts as a complete replica
+  wait_ends_early,           ///< `async_wait_applied` ends one entry too early
+  resets_before_repair,      ///< L9: a damaged journal is emptied, and then copied
+  names_no_predecessor,      ///< L1: the head may take an append although it has refused the one before
+  resends_behind_unknown,    ///< L1: the appends behind one with an unknown outcome count as refused
+  flush_misses_commit,       ///< a commit does not mark the entries as changed
 };
 
 inline constexpr std::size_t log_mutations = static_cast<std::size_t>(log_mutation::flush_misses_commit) + 1;

@@ -89,9 +89,24 @@ void take_later_fields(detail::reader& body, machine_report& from) {
   from.term = take_term_report(body);
 }
 
+void put_transfer_fields(const peer_message& message, detail::writer& out) {
+  for (const snapshot_tag& tag : {message.from.offers, message.from.receives})
+    out.put_varint(tag.index).put(tag.checksum);
+  out.put(message.snapshot.has_files).put_varint(message.length).put(message.held_micros);
+}
+
+void take_transfer_fields(detail::reader& body, peer_message& message) {
+  for (snapshot_tag* tag : {&message.from.offers, &message.from.receives})
+    *tag = {body.take_varint(), body.take<std::uint32_t>()};
+  message.snapshot.has_files = body.take<bool>();
+  message.length = body.take_varint();
+  message.held_micros = body.take<std::uint32_t>();
+}
+
 bytes encode_whole(const peer_message& message) {
   const machine_report& from = message.from;
   std::vector<std::byte> encoded;
+  encoded.reserve(message.piece.size() + from.problem.size() + 512);  // so that a piece is not moved again
   detail::writer out{encoded};
   out.put(static_cast<std::uint8_t>(message.what)).put(static_cast<std::uint8_t>(from.state)).put(from.has_directory);
   out.put(from.self.id.node).put(from.self.at).put(message.snapshot.checksum);
@@ -103,6 +118,7 @@ bytes encode_whole(const peer_message& message) {
   for (const batch& each : message.batches) out.put_sized(each.encoded.view());
   out.put_sized(message.piece.view());
   if (!from.is_of_0_3) put_later_fields(from, out);
+  if (!from.is_of_0_3) put_transfer_fields(message, out);
   return bytes::copy(encoded);
 }
 
@@ -115,9 +131,11 @@ bytes encode_peer_message(const peer_message& message) {
   sent.from = {.self = from.self,
                .log = from.log,
                .needs = from.needs,
+               .can_apply = from.can_apply,
                .digest_version = from.digest_version,
                .compares_from = from.compares_from,
-               .is_follower = true};
+               .is_follower = true,
+               .receives = from.receives};
   return encode_whole(sent);
 }
 
@@ -146,6 +164,7 @@ std::optional<peer_message> decode_peer_message(const bytes& in) {
   }
   message.piece = take_bytes();
   take_later_fields(body, from);
+  if (!from.is_of_0_3) take_transfer_fields(body, message);
   if (body.failed()) return std::nullopt;  // later releases may append fields
   return message;
 }

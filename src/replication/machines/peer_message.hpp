@@ -30,6 +30,18 @@ struct term_report {
   friend bool operator==(const term_report&, const term_report&) noexcept = default;
 };
 
+/// Names a snapshot in a report. It is advisory: a request has the whole `snapshot_info`.
+struct snapshot_tag {
+  std::uint64_t index = 0;  ///< 0: none
+  std::uint32_t checksum = 0;
+
+  friend bool operator==(const snapshot_tag&, const snapshot_tag&) noexcept = default;
+};
+
+[[nodiscard]] inline snapshot_tag tag_of(const std::optional<snapshot_info>& snapshot) noexcept {
+  return snapshot ? snapshot_tag{snapshot->at.index, snapshot->checksum} : snapshot_tag{};
+}
+
 /// What a node tells the others about its copy.
 struct machine_report {
   static constexpr std::size_t digests_max = 4;
@@ -66,6 +78,8 @@ struct machine_report {
   bool is_follower = false;
   bool has_machine = false;
   std::uint64_t replicas_min = 0;  ///< of its node; 0: unknown
+  snapshot_tag offers{};           ///< the stored snapshot, if it would send it
+  snapshot_tag receives{};         ///< the snapshot of which it has stored a part
 };
 
 /// A request or a reply between two logs (docs/internals/replicated-log.md, "Messages").
@@ -85,6 +99,9 @@ struct peer_message {
   std::uint64_t offset = 0;
   bytes piece{};
   std::vector<batch> batches{};
+  // Release 0.3 does not send these.
+  std::uint64_t length = 0;       ///< of the piece that is asked for; in a reply: of the largest one. 0: any
+  std::uint32_t held_micros = 0;  ///< time between the request and its reply, at the donor
 };
 
 [[nodiscard]] bytes encode_peer_message(const peer_message& message);

@@ -1,44 +1,63 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 
+#include "replication/machines/donor_choice.hpp"
 #include "replication/machines/local_log.hpp"
 #include "replication/machines/log_effects.hpp"
 #include "replication/machines/peer_reports.hpp"
+#include "replication/machines/piece_window.hpp"
 
 namespace artillery::replication::machines {
 
-/// Fetches a snapshot from another node into a file, one piece at a time (L6).
+/// Fetches a snapshot from another node, and stores it (L6). It continues the part that is on disk.
 class snapshot_download {
 public:
-  /// `lowest`: the index that the snapshot must include; 0 if none is needed.
-  void flush(std::uint64_t lowest, const machine_report& own, const peer_reports& peers, const log_step& step);
+  /// `lowest`: the index that the snapshot must include; 0 if none is needed now. The log must be settled.
+  void flush(std::uint64_t lowest, const machine_report& own, const peer_reports& peers, local_log& log,
+             const log_step& step);
   void call_ended(ticket which, const std::optional<peer_message>& reply, const log_step& step);
-  void on_written(ticket which, const disk_result& result, local_log& log, const log_step& step);
+  void on_written(ticket which, const disk_result& result, const log_step& step);
 
-  [[nodiscard]] bool is_active() const noexcept { return source_.has_value(); }
+  [[nodiscard]] bool is_active() const noexcept { return is_running_ && choice_.has_prospect(); }
   /// Returns the first entry after the snapshot that is arriving; otherwise 0.
-  [[nodiscard]] std::uint64_t continues_at() const noexcept { return of_.size == 0 ? 0 : of_.at.index + 1; }
-  [[nodiscard]] std::uint64_t bytes_left() const noexcept { return of_.size - offset_; }
-  [[nodiscard]] const std::string& problem() const noexcept { return problem_; }
+  [[nodiscard]] std::uint64_t continues_at() const noexcept {
+    return of_.size == 0 || !is_active() || choice_.is_part_gone() ? 0 : of_.at.index + 1;
+  }
+  [[nodiscard]] std::uint64_t bytes_left() const noexcept { return of_.size - pieces_.taken(); }
+  [[nodiscard]] std::uint64_t bytes_received() const noexcept { return received_; }
+  [[nodiscard]] const std::string& problem() const noexcept { return failure_.empty() ? interruption_ : failure_; }
   /// Whether a node has refused a snapshot a moment ago, and none has sent a piece since.
   [[nodiscard]] bool is_refused(const log_step& step) const noexcept { return !step.is_due(refused_until_); }
 
 private:
-  void end() noexcept;
+  [[nodiscard]] bool begin(const stored_state& stored, const log_step& step);
+  void rest(const machine_report& own, const stored_state& stored, const log_step& step);
+  void request_pieces(std::uint64_t lowest, const machine_report& own, const peer_reports& peers, const log_step& step);
+  [[nodiscard]] bool take_piece(std::uint64_t offset, const peer_message& reply, const log_step& step);
+  void continue_with(const partial_snapshot& part);
+  void stop();
 
-  std::optional<member> source_;
-  node_id former_;
-  snapshot_info of_;
-  std::uint64_t offset_ = 0;
-  bool is_damaged_ = false;  // and the source does not know yet
-  ticket running_ = 0;
-  std::uint32_t failed_calls_ = 0;
+  bool is_running_ = false;
+  snapshot_info of_;  // size 0: not known yet
+  piece_window pieces_;
+  donor_choice choice_;
+  std::map<ticket, snapshot_info> writes_;
+  ticket erasing_ = 0;
+  ticket probing_ = 0;
+  std::uint64_t received_ = 0;
+
+  std::optional<snapshot_info> damaged_;    // and the donor does not know yet
+  std::optional<snapshot_info> too_large_;  // no donor is asked until this one would fit
+  time_point too_large_until_{};
+  duration pause_{};  // after the last error of the disk
   time_point continues_at_ = time_point::min();
-  std::string problem_;
   time_point refused_until_ = time_point::min();
+  std::string failure_;
+  std::string interruption_;
 };
 
 }  // namespace artillery::replication::machines

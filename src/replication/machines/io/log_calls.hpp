@@ -44,6 +44,10 @@ struct barrier_call {
   std::optional<std::uint64_t> index{};  ///< of `async_wait_applied`
   void fail(std::error_code why) { done(why, 0); }
 };
+struct snapshot_call {
+  detail::completion<index_signature> done;
+  void fail(std::error_code why) { done(why, 0); }
+};
 struct entries_call {
   std::uint64_t from = 0;
   std::size_t bytes_max = 0;
@@ -61,7 +65,8 @@ struct trim_call {
 };
 
 struct log_call {
-  std::variant<submit_call, lead_call, deposed_call, resign_call, barrier_call, entries_call, adopt_call, trim_call>
+  std::variant<submit_call, lead_call, deposed_call, resign_call, barrier_call, snapshot_call, entries_call, adopt_call,
+               trim_call>
       what;
   duration timeout = default_timeout;
   ticket number = 0;

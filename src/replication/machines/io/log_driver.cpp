@@ -246,6 +246,9 @@ void log_driver::begin(machines::log_call& asked, const machines::log_context& a
     if (barrier->index) return core_.wait_applied(asked.number, *barrier->index, deadline, at);
     ++waited_barriers_;
     core_.barrier(asked.number, deadline, at);
+  } else if (auto* snapshot = std::get_if<machines::snapshot_call>(&asked.what)) {
+    barriers_.add(asked.number, std::move(snapshot->done));
+    core_.snapshot(asked.number, at);
   } else if (auto* entries = std::get_if<machines::entries_call>(&asked.what)) {
     reads_.add(asked.number, std::move(entries->done));
     core_.read(asked.number, entries->from, entries->bytes_max, at);
@@ -317,6 +320,9 @@ void log_driver::visit_metrics(const metric_sink& visit) const {
       gauge("log.applied", now.applied, "Newest entry that this node's machine has applied"),
       gauge("log.disk_bytes", now.disk_bytes, "Bytes of this node's entries and snapshot on disk"),
       gauge("log.snapshot_bytes_left", now.snapshot_bytes_left, "Bytes of a snapshot that this node still awaits"),
+      counter("log.snapshot_bytes_sent", now.snapshot_bytes_sent, "Bytes of snapshots that this node has sent"),
+      counter("log.snapshot_bytes_received", now.snapshot_bytes_received,
+              "Bytes of snapshots that this node has received"),
       counter("log.snapshots_written", now.snapshots_written, "Snapshots that this node's machine has written"),
       counter("log.snapshots_loaded", now.snapshots_loaded, "Snapshots that this node's machine has loaded"),
       counter("log.submitted", submitted_, "Entries of this node that were acknowledged"),

@@ -91,6 +91,10 @@ void replicated_log::start_barrier(const driver& self, duration timeout, detail:
   self->put({machines::barrier_call{std::move(done)}, timeout});
 }
 
+void replicated_log::start_snapshot(const driver& self, detail::completion<index_signature> done) {
+  self->put({machines::snapshot_call{std::move(done)}});
+}
+
 void replicated_log::start_read(const driver& self, std::uint64_t from, std::size_t bytes_max,
                                 detail::completion<entries_signature> done) {
   self->put({machines::entries_call{from, bytes_max, std::move(done)}});
