@@ -24,6 +24,7 @@ artillery_library(replication
     machines/machine_worker.cpp machines/snapshot_file.cpp machines/state_machine.cpp
     machines/files.cpp machines/io/check_state_machine.cpp
     machines/io/stored_files.cpp machines/io/user_files.cpp
+    machines/io/checked_machine.cpp machines/io/sample_snapshot.cpp
     model/appends.cpp model/change_history.cpp model/command_run.cpp model/deadline_queue.cpp model/draft.cpp
     model/evaluation.cpp model/key_range.cpp model/lifetimes.cpp model/lock_holder.cpp model/lock_waiter.cpp
     model/look_up.cpp model/query_codec.cpp model/request_checks.cpp model/request_codec.cpp model/reserved.cpp

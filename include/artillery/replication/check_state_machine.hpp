@@ -19,9 +19,23 @@ namespace artillery::replication {
 /// again. A machine in memory ignores the number. The check destroys a machine before it opens that number again.
 using machine_opener = std::function<std::shared_ptr<state_machine>(std::size_t number)>;
 
+/// Options of `check_state_machine`.
+struct machine_check_options {
+  std::uint64_t seed = 1;  ///< determines the groups and the places of the snapshots
+  /// An existing directory for the folders of snapshots. For hard links, it must be on the file system of the machines'
+  /// data. Default: the system's temporary directory.
+  std::string directory{};
+  /// Set this to check adoption. A new number gives a database from before replication: it has data, and `last_applied`
+  /// is 0. It receives an empty entry, and an empty machine loads its snapshot. The two openers get different numbers.
+  machine_opener open_existing{};
+  /// Entries that both machines then apply, from index 2 on. Without a digest, only their results show the old data.
+  std::vector<bytes> entries_after_adoption{};
+};
+
 /// Applies `entries` to several machines, and compares their results, indexes and digests. It groups the entries in
-/// different ways, reopens machines, and loads snapshots into empty, older and newer ones. If a snapshot calls
-/// `resume_applying`, another thread applies entries before the snapshot continues.
+/// different ways, reopens machines, and loads snapshots into empty, older and newer ones. If a snapshot or a digest
+/// calls `resume_applying`, another thread applies entries before it continues. The folder of a snapshot must not
+/// change, and no machine may depend on it. Each entry is applied only to the state that the earlier ones yield.
 ///
 /// Returns what the machine did wrong, one text for each fault; nothing if there is no fault. Give at least two
 /// entries, and include bad ones. Without `digest`, only results show the state: so end with entries that read it.
@@ -29,5 +43,9 @@ using machine_opener = std::function<std::shared_ptr<state_machine>(std::size_t 
 /// So it cannot find a machine that stores its index and its changes in two transactions.
 [[nodiscard]] std::vector<std::string> check_state_machine(const machine_opener& open,
                                                            const std::vector<bytes>& entries, std::uint64_t seed = 1);
+/// Overload with options.
+[[nodiscard]] std::vector<std::string> check_state_machine(const machine_opener& open,
+                                                           const std::vector<bytes>& entries,
+                                                           const machine_check_options& options);
 
 }  // namespace artillery::replication

@@ -37,6 +37,7 @@ struct log_config {
   /// for at least 30 s.
   duration snapshot_timeout = std::chrono::minutes{10};
   /// Digests are compared at each multiple of this index, when the log is idle, and when a state machine starts.
+  /// If a digest takes long, the nodes skip multiples, so that hashing takes at most about a tenth of the time.
   std::uint64_t digest_interval = 100'000;
   /// Maximum number of calls of one kind that wait at this node.
   std::size_t waiting_max = 65'536;

@@ -28,6 +28,7 @@ class log_driver;
 /// Signature of the completion handlers of `replicated_log`.
 using submit_signature = void(std::error_code, submit_result);
 using index_signature = void(std::error_code, std::uint64_t);
+using log_status_signature = void(std::error_code, log_status);
 using entries_signature = void(std::error_code, std::vector<committed_entry>);
 /// @}
 
@@ -230,6 +231,14 @@ public:
 
   /// Returns a snapshot of this node's log, and what it knows of the machines of the other replicas.
   [[nodiscard]] log_status status() const;
+  /// Waits without a time limit until the status differs from `known` in `state`, `problem`, `term` or `leader`, or in
+  /// the nodes or states of `others`. Pass the result to the next call: no lasting change is then missed. The end of
+  /// the log is such a change. Signature: void(std::error_code, log_status). Errors: `errc::not_running` (`known` is
+  /// the final status), `errc::would_overflow`. Cancellation: all types.
+  template <class Token>
+  auto async_wait_status(log_status known, Token&& token) {
+    return start<log_status_signature>(&start_wait_status, std::forward<Token>(token), std::move(known));
+  }
   /// Reports all metrics to `visit`. Their names begin with "log.".
   void visit_metrics(const metric_sink& visit) const;
 
@@ -259,6 +268,7 @@ private:
   static void start_snapshot(const driver& self, detail::completion<index_signature> done);
   static void start_read(const driver& self, std::uint64_t from, std::size_t bytes_max,
                          detail::completion<entries_signature> done);
+  static void start_wait_status(const driver& self, log_status known, detail::completion<log_status_signature> done);
   static void start_trim(const driver& self, std::uint64_t before, detail::completion<void(std::error_code)> done);
 
   driver driver_;

@@ -40,7 +40,7 @@ bool digest_schedule::is_due(std::uint64_t applied, std::uint64_t last, const di
   if (mutant(log_mutation::digests_meet_by_chance)) has_time = reached_.rest >= 10 * cost_;
   if (demand.wants_digest || (applied == reached_.index && has_time)) return true;
   // The idle timers of slow nodes expire at different times, so between different entries.
-  const bool joins = cost > duration{} && applied == demand.others_at;
+  const bool joins = cost > duration{} && applied == demand.others_at && step.is_due(ended_at_ + 3 * cost_);
   const time_point idle_at = std::max(applied_at_ + idle_time, ended_at_ + 100 * std::max(cost, took_.value_or(cost)));
   return has_turn(demand.is_requested || (applied >= last && (joins || step.is_due(idle_at))), demand, step);
 }

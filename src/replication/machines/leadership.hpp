@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "replication/machines/known_term.hpp"
+#include "replication/machines/status_change.hpp"
 #include "replication/machines/submissions.hpp"
 
 namespace artillery::replication::machines {
@@ -48,6 +49,9 @@ public:
     return {known_.term().number, known_.has_ended(), known_.successor(), !candidates_.empty()};
   }
   void describe(log_status& into, const peer_reports& peers, const chain_facts& chain) const;
+  [[nodiscard]] status_stamp stamp(std::uint64_t upkeeps, const chain_facts& chain) const {
+    return {upkeeps, known_.term().number, known_.leader(chain), has_met_0_3_};
+  }
   /// Whether `lead` has completed with a term that this node still holds.
   [[nodiscard]] bool is_leading() const noexcept { return held_ && held_->is_granted; }
 

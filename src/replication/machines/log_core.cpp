@@ -285,6 +285,7 @@ void log_core::flush(const log_context& given) {
   }
   peers_.flush(own_, step);
   changes_.flush(own_, follower_.bounds(), follower_.newest(), peers_, step);
+  if ((upkeep && !mutant(log_mutation::status_misses_others)) || upkeep_.has_changed) ++upkeeps_;
   if (setup_.has_machine) lag_.update(applied(), follower_.bounds().last.index, step.now);
 }
 

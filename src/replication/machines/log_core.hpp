@@ -29,6 +29,7 @@
 #include "replication/machines/machine_fitness.hpp"
 #include "replication/machines/peer_reports.hpp"
 #include "replication/machines/snapshot_requests.hpp"
+#include "replication/machines/status_change.hpp"
 #include "replication/machines/submissions.hpp"
 #include "replication/machines/window_relief.hpp"
 
@@ -143,6 +144,7 @@ public:
   [[nodiscard]] const copy_facts& facts() const noexcept { return facts_; }
   [[nodiscard]] log_status status() const;
   [[nodiscard]] bool is_leading() const noexcept { return leadership_.is_leading(); }
+  [[nodiscard]] status_stamp stamp() const { return leadership_.stamp(upkeeps_, chain_); }
 
 private:
   /// A part of the flush that can be skipped.
@@ -202,6 +204,7 @@ private:
   time_point wakes_at_ = time_point::max();  // for the calls and the reports, which each flush serves
   flush_part entries_;                       // journal, state machine and `own_`
   flush_part upkeep_;                        // view, digests and repairs; it implies `entries_`
+  std::uint64_t upkeeps_ = 0;                // flushes that ran the upkeep, or called for it
   machine_report own_;
   bool holds_files_ = false;
   copy_facts facts_;

@@ -46,6 +46,7 @@ enum class log_mutation : std::uint8_t {
   repairs_during_digest,     ///< L8: loads and recoveries do not wait for a running digest
   digests_never_rest,        ///< L8: a slow digest is computed at each multiple of the interval
   digests_meet_by_chance,    ///< L8: each node chooses the indexes of its digests by its own timer
+  status_misses_others,      ///< a report of another node does not wake the waits for a status
   ignores_digest_version,    ///< L8: digests of different versions are compared
   appends_for_nobody,        ///< L1: entries are sent although no machine can apply them
   waits_for_follower,        ///< L13: the writers wait for the state machine of a follower

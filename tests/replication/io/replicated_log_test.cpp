@@ -7,6 +7,7 @@
 #include <deque>
 #include <fstream>
 #include <future>
+#include <thread>
 #include <tuple>
 
 #include "healing_chain.hpp"
@@ -157,6 +158,65 @@ TEST_CASE("calls of a log wait for its replica, time out, and can be cancelled",
   host.start();
   CHECK(waiting.result().index == 1);
   CHECK(one.text() == "a");
+}
+
+TEST_CASE("a wait for the status of a log ends at a change, but not at an entry", "[log]") {
+  lone_host host;
+  running_log one{host.io, *host.own, {.waiting_max = 2}};
+  const log_status starting = one.log->status();
+  const auto early = one.wait_status(starting);
+  host.start();
+  CHECK(early.result().state == machine_state::complete);
+  const log_status known = one.wait_status(starting).result();  // the change came before the call
+  const auto first = one.wait_status(known);
+
+  asio::cancellation_signal signal;
+  const log_answer<log_status> cancelled{host.io};
+  one.log->async_wait_status(known, asio::bind_cancellation_slot(signal.slot(), cancelled));
+  CHECK(one.wait_status(known).error() == errc::would_overflow);
+  signal.emit(asio::cancellation_type::total);
+  CHECK(cancelled.error() == asio::error::operation_aborted);
+
+  const auto second = one.wait_status(known);
+  one.submit("a").result();
+  CHECK_FALSE(first.has_come());
+  SECTION("the state machine fails") {
+    one.machine.before_apply = [] { throw std::runtime_error{"broken"}; };
+    one.submit("b");
+    CHECK(first.result().state == machine_state::failed);
+    CHECK_THAT(second.result().problem, Catch::Contains("broken"));
+  }
+  SECTION("the log ends") {
+    host.own.reset();
+    CHECK(first.result().state == machine_state::absent);
+    CHECK(one.wait_status(known).result().problem == second.result().problem);
+    CHECK(one.wait_status(first.result()).error() == errc::not_running);
+  }
+  SECTION("the log is destroyed") {
+    one.log.reset();
+    CHECK(first.error() == asio::error::operation_aborted);
+  }
+}
+
+TEST_CASE("a digest begins on the thread of apply, lets entries pass, and ends with the log", "[log]") {
+  lone_host host;
+  std::atomic<std::thread::id> applies_on;
+  std::atomic<bool> shares_thread{false};
+  std::atomic<bool> is_hashing{false};
+  running_log one{host.io, *host.own, {.digest_interval = 1}};
+  one.machine.before_apply = [&] { applies_on = std::this_thread::get_id(); };
+  one.machine.in_digest = [&](digest_context& context) {
+    shares_thread = applies_on.load() == std::this_thread::get_id();
+    is_hashing = true;
+    for (context.resume_applying();; std::this_thread::yield()) context.report_progress();
+  };
+  host.start();
+  one.submit("a").result();
+  REQUIRE(net::runs_until(host.io, [&] { return is_hashing.load(); }, 60s));
+  one.submit("b").result();
+  CHECK(one.text() == "ab");
+  CHECK(shares_thread);
+  one.log.reset();
 }
 
 TEST_CASE("a log takes calls before it runs, and keeps its context busy until it is cancelled", "[log]") {

@@ -48,12 +48,19 @@ public:
     text_ = in.read_text();
     applied_ = index;
   }
+  std::optional<std::uint64_t> compute_digest(digest_context& context) override {
+    if (!in_digest) return std::nullopt;
+    const std::size_t size = text().size();
+    if (size > 0) in_digest(context);
+    return size;
+  }
   [[nodiscard]] std::string text() const {
     const std::lock_guard guard{mutex_};
     return text_;
   }
 
   std::function<void()> before_apply;
+  std::function<void(digest_context&)> in_digest;
   std::function<void(snapshot_writer&)> in_snapshot;
 
 private:
@@ -131,6 +138,11 @@ struct running_log {
   log_answer<std::vector<committed_entry>> read(std::uint64_t from) {
     const log_answer<std::vector<committed_entry>> done{io};
     log->async_read(from, done);
+    return done;
+  }
+  log_answer<log_status> wait_status(log_status known) {
+    const log_answer<log_status> done{io};
+    log->async_wait_status(std::move(known), done);
     return done;
   }
   log_answer<> trim(std::uint64_t before) {

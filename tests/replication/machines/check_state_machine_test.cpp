@@ -1,5 +1,7 @@
 // The check that authors of state machines run.
 #include <algorithm>
+#include <filesystem>
+#include <fstream>
 #include <map>
 #include <memory>
 #include <stdexcept>
@@ -10,6 +12,7 @@
 #include "artillery/replication/check_state_machine.hpp"
 #include "base/random.hpp"
 #include "catch.hpp"
+#include "support/scratch_directory.hpp"
 
 namespace artillery::replication::machine_check_tests {
 namespace {
@@ -36,7 +39,22 @@ enum class flaw {
   index_stored_early,
   forgets_history_id,
   random_digest,
-  constant_digest
+  constant_digest,
+  digest_resumes_early,
+  digest_keeps_transaction,
+  // of `file_machine`
+  links_live_file,
+  links_start_file,
+  symbolic_link,
+  creates_no_folder,
+  load_moves,
+  load_adds,
+  load_links_live_file,
+  load_refers_to_folder,
+  load_leaves_staging,
+  refuses_empty_entry,
+  skips_empty_entry,
+  omits_old_data
 };
 
 struct text_state {
@@ -95,6 +113,16 @@ public:
     if (has(flaw::constant_digest)) return 1;
     return has_digest_ ? std::optional{detail::hash_name(now_.text)} : std::nullopt;
   }
+  std::optional<std::uint64_t> compute_digest(digest_context& context) override {
+    if (has(flaw::in_memory)) return digest();
+    if (has(flaw::digest_resumes_early)) context.resume_applying();
+    const std::optional<std::uint64_t> fixed = digest();
+    context.resume_applying();
+    is_in_transaction_ = has(flaw::digest_keeps_transaction);
+    context.report_progress();
+    is_in_transaction_ = false;
+    return fixed;
+  }
 
 private:
   [[nodiscard]] bool has(flaw which) const noexcept { return flaw_ == which; }
@@ -115,6 +143,82 @@ std::vector<std::string> faults_with(flaw which, bool has_digest,
     return std::make_unique<flawed_machine>(which, disks[which == flaw::shared_data ? 0 : number], number, has_digest);
   };
   return check_state_machine(open, entries);
+}
+
+namespace fs = std::filesystem;
+
+std::string word_in(const fs::path& file) {
+  std::string word;
+  std::ifstream{file} >> word;
+  return word;
+}
+
+/// Ships its log: each entry is its own index, and is appended to the file `log`. The file `base` never changes.
+class file_machine final : public state_machine {
+public:
+  file_machine(flaw which, fs::path folder, const char* base) : flaw_{which}, own_{std::move(folder)} {
+    if (fs::create_directory(own_)) std::ofstream{own_ / "base"} << base;
+    std::ofstream{own_ / "starts", std::ios::app} << '+';
+  }
+
+  void apply(std::span<const committed_entry> entries, std::vector<bytes>& results) override {
+    for (const committed_entry& each : entries) {
+      results.emplace_back(word_in(own_ / "base"));
+      if (each.data.empty() && has(flaw::skips_empty_entry)) continue;
+      const std::string next = std::to_string(last_applied() + 1);
+      if (each.data.empty() ? has(flaw::refuses_empty_entry) : each.data.text() != next)
+        throw std::runtime_error{"not the next batch"};
+      std::ofstream{own_ / "log", std::ios::app} << next;
+    }
+  }
+  std::uint64_t last_applied() override { return word_in(own_ / "log").size(); }
+  bool sync() override { return true; }
+  void write_snapshot(snapshot_writer& out) override {
+    const fs::path to = out.folder();
+    if (has(flaw::creates_no_folder)) return;
+    fs::create_directories(to / "tables");
+    fs::copy(own_ / "base", to / "tables/base", has(flaw::symbolic_link) ? symlink : link);
+    fs::copy(own_ / "log", to / "log", has(flaw::links_live_file) ? link : copy);
+    fs::copy(own_ / "starts", to / "starts", has(flaw::links_start_file) ? link : copy);
+  }
+  void load_snapshot(std::uint64_t /*index*/, snapshot_reader& in) override {
+    const fs::path from = in.folder();
+    if (has(flaw::load_leaves_staging)) fs::copy(from / "log", own_ / "staged");
+    fs::remove(own_ / "log");
+    fs::copy(from / "log", own_ / "log", has(flaw::load_links_live_file) ? link : copy);
+    if (has(flaw::load_moves)) fs::remove(from / "log");
+    if (has(flaw::load_adds)) std::ofstream{from / "LOCK"} << 1;
+    if (has(flaw::omits_old_data)) return;
+    fs::remove(own_ / "base");
+    fs::copy(from / "tables/base", own_ / "base", has(flaw::load_refers_to_folder) ? symlink : link);
+  }
+
+private:
+  static constexpr auto copy = fs::copy_options::none;
+  static constexpr auto link = fs::copy_options::create_hard_links;
+  static constexpr auto symlink = fs::copy_options::create_symlinks;
+
+  [[nodiscard]] bool has(flaw which) const noexcept { return flaw_ == which; }
+
+  flaw flaw_;
+  fs::path own_;
+};
+
+/// Returns an empty text if there is no fault.
+std::string first_fault_of_files(flaw which, bool adopts = true) {
+  const support::scratch_directory scratch;
+  const fs::path root = scratch.path();
+  const auto opener = [&](const char* base) -> machine_opener {
+    return
+        [=](std::size_t number) { return std::make_shared<file_machine>(which, root / std::to_string(number), base); };
+  };
+  const machine_check_options options{.directory = root / "snapshots",
+                                      .open_existing = adopts ? opener("old") : nullptr,
+                                      .entries_after_adoption = {"2"}};
+  fs::create_directories(options.directory);
+  const std::vector<std::string> faults = check_state_machine(opener("new"), {"1", "2", "3", "4"}, options);
+  CHECK(fs::is_empty(options.directory));
+  return faults.empty() ? "" : faults.front();
 }
 
 }  // namespace
@@ -156,6 +260,35 @@ TEST_CASE("the check of a machine names each fault", "[machines]") {
     REQUIRE_FALSE(faults.empty());
     CHECK_THAT(faults.front(), Catch::Contains(each.second));
   }
+}
+
+TEST_CASE("the check of a machine names the faults of a digest that resumes applying", "[machines]") {
+  CHECK_THAT(faults_with(flaw::digest_resumes_early, true).at(0),
+             Catch::Contains("a digest that resumes applying: the digest at index 1 differs"));
+  CHECK_THAT(faults_with(flaw::digest_keeps_transaction, true).at(0), Catch::Contains("digest was cancelled"));
+}
+
+TEST_CASE("a machine that ships its log passes the check, and needs to support adoption only on request",
+          "[machines]") {
+  CHECK(first_fault_of_files(flaw::none) == "");
+  CHECK(first_fault_of_files(flaw::refuses_empty_entry, false) == "");
+}
+
+TEST_CASE("the check of a machine names each fault of folders and adoption", "[machines]") {
+  const std::vector<std::pair<flaw, std::string>> cases{
+      {flaw::links_live_file, "'log' has changed. write_snapshot"},
+      {flaw::links_start_file, "'starts' has changed. write_snapshot"},
+      {flaw::symbolic_link, "'tables/base' is a symbolic link"},
+      {flaw::creates_no_folder, "folder is missing"},
+      {flaw::load_moves, "'log' is gone. load_snapshot"},
+      {flaw::load_adds, "'LOCK' was added"},
+      {flaw::load_links_live_file, "'log' has changed. load_snapshot"},
+      {flaw::load_refers_to_folder, "folder was deleted"},
+      {flaw::load_leaves_staging, "loaded again"},
+      {flaw::refuses_empty_entry, "an adopted database: apply throws an exception at entry 1"},
+      {flaw::skips_empty_entry, "an adopted database: last_applied is 0: expected 1"},
+      {flaw::omits_old_data, "an adopted database: the result of entry 2 is 'new': expected 'old'"}};
+  for (const auto& [which, text] : cases) CHECK_THAT(first_fault_of_files(which), Catch::Contains(text));
 }
 
 TEST_CASE("the check of a machine needs entries and a machine", "[machines]") {

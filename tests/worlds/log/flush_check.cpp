@@ -25,6 +25,7 @@ struct listed_effects final : logs::log_effects {
   }
   void run(logs::ticket /*which*/, logs::disk_job job) override { add("disk", job.index()); }
   void run(logs::machine_job job) override { add("machine", static_cast<std::uint64_t>(job.what)); }
+  void cancel_digest() override { list += "cancel;"; }
   void reply(std::uint64_t caller, bytes /*answer*/) override { add("reply", caller); }
   void submitted(logs::ticket request, std::error_code /*error*/, replication::submit_result /*result*/) override {
     add("answer", request);

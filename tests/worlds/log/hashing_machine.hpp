@@ -63,6 +63,10 @@ public:
     if (!on_.log.has_digest) return std::nullopt;
     return detail::mix64(state_.hash + state_.flaw) + digest_version();
   }
+  std::optional<std::uint64_t> compute_digest(replication::digest_context& context) override {
+    if (on_.log.resumes_digests) context.resume_applying();
+    return digest();
+  }
   std::uint64_t digest_version() override { return on_.log.digest_version; }
   std::optional<std::string> stored_history_id() override {
     return on_.log.stores_history ? std::optional{state_.history} : std::nullopt;

@@ -82,6 +82,7 @@ void log_process::flush() {
   core_.flush({world_.now(), *this});
   pass_on_awaited();
   has_stopped_ = core_.ending().has_value();
+  if (!has_stopped_) check_stamp();
   if (has_stopped_) core_.stop({world_.now(), *this});
   if (has_stopped_ || copy_ != core_.facts()) tell_replica();
   const auto deadline = core_.next_deadline();
@@ -93,6 +94,13 @@ void log_process::flush() {
     timer_.reset();
     input({});
   });
+}
+
+/// `async_wait_status` compares the status only after a new stamp.
+void log_process::check_stamp() {
+  const replication::log_status before = std::exchange(stamped_, core_.status());
+  if (std::exchange(stamp_, core_.stamp()) == core_.stamp() && logs::is_status_change(before, stamped_))
+    checks_.fail(on_, "changes its status without waking those who wait for that");
 }
 
 /// Causes no step unless the view has changed, since that would hide a lost wake-up.

@@ -53,6 +53,7 @@ public:
 private:
   void input(const log_input& what);
   void flush();
+  void check_stamp();
   void watch_view();
   bool follow_view();
   bool follow_client();
@@ -68,6 +69,7 @@ private:
   void call(logs::ticket which, const endpoint& to, bytes request) override;
   void run(logs::ticket which, logs::disk_job job) override { workers_.run(which, std::move(job)); }
   void run(logs::machine_job job) override { workers_.run(std::move(job)); }
+  void cancel_digest() override { workers_.cancel_digest(); }
   void reply(std::uint64_t caller, bytes answer) override;
   void submitted(logs::ticket request, std::error_code error, replication::submit_result result) override {
     complete(request, {error, std::move(result)});
@@ -92,6 +94,8 @@ private:
   logs::chain_facts chain_;
   logs::copy_facts copy_;  // as the replica knows them
   std::optional<log_answer> adopted_;
+  logs::status_stamp stamp_;
+  replication::log_status stamped_;
   std::uint64_t answered_in_ = 0;
   std::vector<log_input> deferred_commits_;
   bool is_awaited_ = false;

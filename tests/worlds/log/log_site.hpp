@@ -68,6 +68,9 @@ struct log_settings {
   bool resumes_applying = true;  ///< while it writes a snapshot
   bool has_own_disk = false;     ///< its data outlasts the loss of the node's directory
   bool has_digest = true;
+  bool resumes_digests = false;
+  bool digest_reports_progress = false;
+  duration digest_takes{};
   std::uint64_t digest_version = 0;
   bool stores_history = false;
   recovery_kind recovery = recovery_kind::none;

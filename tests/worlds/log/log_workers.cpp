@@ -53,6 +53,7 @@ logs::disk_result log_workers::perform(const logs::disk_job& job) {
 }
 
 void log_workers::run(logs::machine_job job) {
+  digests_.on_job(job.what);
   if (job.what == logs::machine_job::kind::load_snapshot) loading_ = job.at.index;
   if (loading_ && on_.directory.entries.is_irreplaceable) checks_.fail(on_, "overwrites a database from elsewhere");
   if (!loading_ && job.what != logs::machine_job::kind::sync) checks_.on_use(on_);
@@ -68,6 +69,7 @@ void log_workers::perform(const logs::machine_job& job) {
   if (job.what == logs::machine_job::kind::load_snapshot && !result.error) on_.directory.entries.is_outvoted = false;
   loading_.reset();
   if (!result.error && (job.at.index != 0 || !job.entries.empty())) checks_.on_state(on_, state());
+  if (job.what == logs::machine_job::kind::digest) return digests_.finish(result);
   const log_input finish = [result](logs::log_core& core, const logs::log_context& at) { core.finished(result, at); };
   if (job.what != logs::machine_job::kind::write_snapshot) return deliver_(finish);
   modules_.schedule(after(on_.ailments.snapshot_takes, 100ms), [this, finish] { deliver_(finish); });

@@ -12,11 +12,9 @@
 #include "replication/machines/machine_worker.hpp"
 #include "worlds/log/hashing_machine.hpp"
 #include "worlds/log/log_checks.hpp"
+#include "worlds/log/slow_digests.hpp"
 
 namespace artillery::sim {
-
-class simulated_modules;
-using log_input = std::function<void(logs::log_core&, const logs::log_context&)>;
 
 /// The threads of a simulated log. The production workers do each job after a seeded time.
 class log_workers {
@@ -26,10 +24,12 @@ public:
 
   void run(logs::ticket which, logs::disk_job job);
   void run(logs::machine_job job);
+  void cancel_digest() noexcept { digests_.cancel(); }
   /// The process ends within its jobs.
   void end(bool loses_power);
 
   [[nodiscard]] const hashed_state& state() const noexcept { return state_machine_.state(); }
+  [[nodiscard]] const slow_digests& digests() const noexcept { return digests_; }
   [[nodiscard]] std::uint64_t recoveries() const noexcept { return state_machine_.recoveries(); }
   [[nodiscard]] bool is_loading() const noexcept { return loading_.has_value(); }
 
@@ -45,6 +45,7 @@ private:
   log_checks& checks_;
   detail::random random_;
   std::function<void(const log_input&)> deliver_;
+  slow_digests digests_{world_, modules_, on_, checks_, deliver_};
   hashing_machine state_machine_;
   logs::disk_worker disk_;
   logs::machine_worker calls_;

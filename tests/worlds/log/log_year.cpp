@@ -41,6 +41,7 @@ void log_year::begin() {
     if (each.log.kind != log_kind::none) machines_.push_back(&each);
   }
   if (machines_.empty()) return;
+  digests_.draw_settings();
   detail::random of_recovery{world_.seed_for("recovery")};
   for (machine* each : machines_) each->log.recovery = static_cast<recovery_kind>(of_recovery.below(3));
   leaders_.begin(machines_);
@@ -218,6 +219,7 @@ void log_year::settle(const std::function<void()>& await_chain) {
       if (!std::exchange(has_converged, true) && check_followers(world_, cluster_, users_, machines_)) continue;
       if (leaders_.check_leader(options_.has(fault_family::pause))) continue;
       check_rest();
+      if (digests_.applies()) return digests_.run();
       return has_damage_ && random_.chance(1, 4) ? lose_all_states() : check_first_comparison();
     }
     if (node_operator{world_, cluster_}.keep_one_chain() || follow_advice_of_logs(cluster_, machines_)) await_chain();

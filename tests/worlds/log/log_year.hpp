@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "sim/run_options.hpp"
+#include "worlds/log/digest_trial.hpp"
 #include "worlds/log/log_leaders.hpp"
 #include "worlds/log/log_users.hpp"
 #include "worlds/nodes/node_cluster.hpp"
@@ -56,6 +57,7 @@ private:
   log_users users_;
   log_leaders leaders_{world_, cluster_, users_};
   std::vector<machine*> machines_;  // with a log
+  digest_trial digests_{world_, machines_, users_, cluster_.checks_of_log()};
   bool has_load_ = true;
   bool has_faults_ = true;
   bool has_flaws_ = false;

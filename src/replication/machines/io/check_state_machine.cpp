@@ -6,74 +6,37 @@
 #include <future>
 #include <optional>
 #include <set>
-#include <span>
-#include <stdexcept>
-#include <system_error>
-#include <utility>
 
 #include "base/random.hpp"
 #include "replication/machines/history_id.hpp"
+#include "replication/machines/io/checked_machine.hpp"
+#include "replication/machines/io/machine_fault.hpp"
 
 namespace artillery::replication {
 
 namespace {
 
-/// Ends one scenario of the check.
-class machine_fault final : public std::runtime_error {
-public:
-  explicit machine_fault(const std::string& fault, const char* own_remedy = nullptr)
-      : runtime_error{fault}, remedy{own_remedy} {}
-
-  const char* remedy;  ///< replaces that of the scenario
-};
-
-class sample_writer final : public snapshot_writer {
-public:
-  void write(bytes_view data) override {
-    if (is_full)
-      throw std::system_error{std::make_error_code(std::errc::no_space_on_device), "cannot write the snapshot"};
-    written += as_text(data);
-  }
-  void resume_applying() override {
-    if (on_resume) std::exchange(on_resume, nullptr)();
-  }
-
-  std::string written;
-  bool is_full = false;
-  std::function<void()> on_resume;
-};
-
-class sample_reader final : public snapshot_reader {
-public:
-  explicit sample_reader(bytes_view data) noexcept : unread_{data} {}
-
-  std::size_t read(std::span<std::byte> into) override {
-    const std::size_t count = std::min(into.size(), unread_.size());
-    std::copy_n(unread_.begin(), count, into.begin());
-    unread_ = unread_.subspan(count);
-    return count;
-  }
-
-private:
-  bytes_view unread_;
-};
+using machines::checked_machine;
+using machines::machine_fault;
+using machines::sample_snapshot;
 
 std::string history_id_sample(std::uint64_t number) {
   return machines::history_id{number, number, number, number}.text();
 }
 
-std::string quoted_result(const bytes& result) {
-  constexpr std::size_t shown_max = 60;
-  std::string text{"'"};
-  for (const char each : result.text().substr(0, shown_max)) text += each >= ' ' && each <= '~' ? each : '?';
-  return text + (result.size() > shown_max ? "...'" : "'");
+/// Gives calls on another thread the time to finish. The destructor of the result waits for them.
+std::future<void> run_after_resume(const std::function<void()>& calls) {
+  std::future<void> running = std::async(std::launch::async, calls);
+  // The machine may still hold a lock that `apply` needs. That is no fault.
+  static_cast<void>(running.wait_for(std::chrono::seconds{2}));
+  return running;
 }
 
 /// The first machine gets the entries one by one. All others must repeat its results and digests.
 class machine_check {
 public:
-  machine_check(const machine_opener& opener, const std::vector<bytes>& entries, std::uint64_t seed)
-      : opener_{opener}, entries_{entries}, end_{entries.size()}, random_{seed} {}
+  machine_check(const machine_opener& opener, const std::vector<bytes>& entries, const machine_check_options& options)
+      : opener_{opener}, options_{options}, reference_{entries}, end_{entries.size()}, random_{options.seed} {}
 
   std::vector<std::string> run() {
     // A scenario is left out if it would only repeat the fault of an earlier one.
@@ -86,47 +49,44 @@ public:
           for (const std::size_t group : {end_, std::size_t{2}, draw(2, end_)}) apply_all(group);
         });
     if (!applies) return faults_;
-    if (digests_.front() && std::equal(digests_.begin() + 1, digests_.end(), digests_.begin()))
+    const auto& digests = reference_.digests;
+    if (digests.front() && std::equal(digests.begin() + 1, digests.end(), digests.begin()))
       faults_.emplace_back("digest never changes. Hash the whole state, and give entries that change it");
     const bool reopens = passes("a reopened machine", "Store the state with its index, and read both at the start",
                                 [&] { check_reopening(); });
     check_snapshots(reopens);
+    if (faults_.empty()) check_folders();
+    if (faults_.empty()) check_digests();
+    if (faults_.empty() && options_.open_existing)
+      passes("an adopted database", "Accept an empty first entry, store its index, and put the old data into snapshots",
+             [&] { check_adoption(); });
     return faults_;
   }
 
 private:
-  struct subject {
-    std::shared_ptr<state_machine> machine;
-    std::size_t number = 0;
-    std::size_t index = 0;
-  };
-  struct sample {
-    std::size_t index = 0;
-    std::string data;
-  };
-
   void check_snapshots(bool reopens) {
     const bool loads = passes("a machine that writes snapshots", "write_snapshot must not change the state",
                               [&] { take_samples(); }) &&
                        passes("a snapshot in an empty machine", "A snapshot must hold the whole state", [&] {
-                         for (const sample& each : samples_) load_and_finish(each, 0);
+                         for (const sample_snapshot& each : samples_) load_and_finish(each, 0);
                        });
     if (!loads) return;
     const char* const replace = "load_snapshot must replace the whole state, and the index";
     const bool replaces = passes("a snapshot in an older machine", replace, [&] {
-      for (const sample& each : samples_) load_and_finish(each, draw(1, std::max<std::size_t>(each.index - 1, 1)));
+      for (const sample_snapshot& each : samples_)
+        load_and_finish(each, draw(1, std::max<std::size_t>(each.index - 1, 1)));
     });
     if (replaces) {
       passes("a snapshot in a newer machine", replace, [&] {
-        for (const sample& each : samples_) load_and_finish(each, end_);
+        for (const sample_snapshot& each : samples_) load_and_finish(each, end_);
       });
     }
     if (reopens) {
       passes("a machine that is reopened after load_snapshot", "Store the loaded state with its index", [&] {
-        subject loaded = open_at(0);
-        load(loaded, samples_.front());
-        reopen(loaded);
-        advance(loaded, end_, end_);
+        checked_machine loaded = open_at(0);
+        loaded.load(samples_.front());
+        loaded.reopen();
+        loaded.finish();
       });
     }
     if (reopens)
@@ -138,83 +98,167 @@ private:
            [&] { check_full_disk(); });
   }
 
-  void apply_all(std::size_t group) {
-    subject each = open_at(0);
-    advance(each, end_, group);
+  void check_folders() {
+    const auto found =
+        std::ranges::find_if(samples_, [](const sample_snapshot& each) { return each.folder != nullptr; });
+    if (found == samples_.end()) return;
+    for (const bool keeps_folder : {true, false}) {
+      const auto use = [&](checked_machine& each) {
+        if (!keeps_folder) each.drop_folders();
+        each.compare();
+        each.advance((each.index() + end_ + 1) / 2);
+        each.reopen();
+        each.finish();
+        each.reopen();
+      };
+      passes(keeps_folder ? "a machine that is reopened beside a snapshot's folder"
+                          : "a machine after a snapshot's folder was deleted",
+             "Keep hard links or copies of the files in the machine's own folder", [&] {
+               checked_machine source = open_at(found->index);
+               checked_machine target = open_at(0);
+               target.load(source.snapshot(options_.directory));
+               use(source);
+               use(target);
+             });
+    }
+    passes("a snapshot that is loaded again", "Remove what an earlier load_snapshot has left: a crash repeats the call",
+           [&] {
+             checked_machine target = open_at(0);
+             target.load(*found);
+             target.load(*found);
+             target.reopen();
+             target.load(*found);
+             target.finish();
+           });
   }
 
+  void check_digests() {
+    passes("a digest that resumes applying",
+           "Call resume_applying only when later entries and snapshots cannot affect the digest", [&] {
+             for (const std::size_t index : std::set<std::size_t>{1, end_ / 2}) check_resumed_digest(index);
+           });
+    passes("a machine whose digest was cancelled", "End transactions also if report_progress throws",
+           [&] { check_cancelled_digest(); });
+  }
+
+  void apply_all(std::size_t group) { open_at(0).advance(end_, group); }
+
   void check_reopening() {
-    subject each = open_at(0);
-    for (const std::size_t index : {std::size_t{0}, draw(1, end_ - 1), end_}) {
-      advance(each, index, end_);
-      reopen(each);
+    {
+      checked_machine synced = open_at(0);
+      for (const std::size_t index : {std::size_t{0}, draw(1, end_ - 1), end_}) {
+        synced.advance(index);
+        synced.reopen();
+      }
     }
-    // Without a sync, it may lose entries, but its state must match its index.
-    each = open_at(draw(1, end_ - 1));
-    open(each);
-    each.index = static_cast<std::size_t>(std::min<std::uint64_t>(each.index, each.machine->last_applied()));
-    compare(each);
-    advance(each, end_, end_);
+    checked_machine unsynced = open_at(draw(1, end_ - 1));
+    unsynced.reopen_without_sync();
+    unsynced.finish();
   }
 
   void check_history_id() {
-    subject each = open_at(1);
-    if (!each.machine->stored_history_id()) return;
-    const auto expect = [&](const std::string& id) {
-      if (const std::string found = each.machine->stored_history_id().value_or("nothing"); found != id)
+    checked_machine source = open_at(1);
+    if (!source->stored_history_id()) return;
+    const auto expect = [](const checked_machine& each, const std::string& id) {
+      if (const std::string found = each->stored_history_id().value_or("nothing"); found != id)
         throw machine_fault{"stored_history_id is '" + found + "': expected '" + id + "'"};
     };
-    expect("");
+    expect(source, "");
     const std::string longest = history_id_sample(UINT64_MAX);
-    each.machine->store_history_id(history_id_sample(1));
-    advance(each, end_, end_);
-    each.machine->store_history_id(longest);
-    const sample snapshot = snapshot_of(each);
-    reopen(each);
-    expect(each.index == 0 ? "" : longest);
-    each = open_at(0);
-    load(each, snapshot);
-    expect("");
+    source->store_history_id(history_id_sample(1));
+    source.finish();
+    source->store_history_id(longest);
+    const sample_snapshot snapshot = source.snapshot(options_.directory);
+    source.reopen();
+    expect(source, source.index() == 0 ? "" : longest);
+    checked_machine target = open_at(0);
+    target.load(snapshot);
+    expect(target, "");
   }
 
   void take_samples() {
-    subject source = open_at(0);
+    checked_machine source = open_at(0);
     for (const std::size_t index : std::set<std::size_t>{1, draw(1, end_), end_ / 2, end_ - 1, end_}) {
-      advance(source, index, end_);
-      samples_.push_back(snapshot_of(source));
+      source.advance(index);
+      samples_.push_back(source.snapshot(options_.directory));
     }
   }
 
   void check_resuming() {
-    subject source = open_at(1);
-    std::future<void> applying;  // its destructor waits
-    sample_writer out;
+    checked_machine source = open_at(1);
+    std::future<void> applying;
+    machines::sample_writer out{1, options_.directory};
     out.on_resume = [&] {
-      applying = std::async(std::launch::async, [&] {
-        advance(source, end_, end_);
-        static_cast<void>(source.machine->sync());
+      applying = run_after_resume([&] {
+        source.finish();
+        static_cast<void>(source->sync());
       });
-      // The machine may still hold a lock that `apply` needs. That is no fault.
-      static_cast<void>(applying.wait_for(std::chrono::seconds{2}));
     };
-    source.machine->write_snapshot(out);
+    source->write_snapshot(out);
     if (!applying.valid()) return;
     applying.get();
-    compare(source);
-    load_and_finish({1, out.written}, 0);
+    source.compare();
+    load_and_finish(out.finish(), 0);
   }
 
   void check_full_disk() {
-    subject source = open_at(end_ / 2);
-    sample_writer out;
+    checked_machine source = open_at(end_ / 2);
+    machines::sample_writer out{source.index(), options_.directory};
     out.is_full = true;
     try {
-      source.machine->write_snapshot(out);
+      source->write_snapshot(out);
     } catch (...) {  // the log accepts any exception, or none
     }
-    advance(source, end_ - 1, end_);
-    load_and_finish(snapshot_of(source), 0);
-    advance(source, end_, end_);
+    source.advance(end_ - 1);
+    load_and_finish(source.snapshot(options_.directory), 0);
+    source.finish();
+  }
+
+  void check_resumed_digest(std::size_t index) {
+    checked_machine source = open_at(index);
+    machines::sample_writer out{end_, options_.directory};
+    std::future<void> applying;
+    machines::sample_digest context;
+    context.on_resume = [&] {
+      applying = run_after_resume([&] {
+        source.apply(end_);
+        static_cast<void>(source->sync());
+        source->write_snapshot(out);
+      });
+    };
+    const std::optional<std::uint64_t> digest = source->compute_digest(context);
+    if (!applying.valid()) return;
+    applying.get();
+    reference_.expect_digest(index, digest);
+    source.compare();
+    load_and_finish(out.finish(), 0);
+  }
+
+  void check_cancelled_digest() {
+    checked_machine source = open_at(end_ / 2);
+    machines::sample_digest context;
+    context.on_resume = [&] { context.is_cancelled = true; };
+    try {
+      static_cast<void>(source->compute_digest(context));
+    } catch (...) {  // the log accepts any exception, or none
+    }
+    if (!context.is_cancelled) return;
+    source.load(samples_.front());
+    source.finish();
+  }
+
+  /// The other entries may be valid only for an empty machine, so this is a run of its own.
+  void check_adoption() {
+    machines::reference_run adopted{options_.entries_after_adoption};
+    adopted.entries.insert(adopted.entries.begin(), bytes{});
+    checked_machine source{options_.open_existing, opened_++, adopted, 1};
+    if (source->sync()) source.reopen();
+    const sample_snapshot snapshot = source.snapshot(options_.directory);
+    source.advance(adopted.entries.size(), 1);
+    checked_machine target = open_at(0);
+    target.follow(adopted);
+    target.load(snapshot);
+    target.finish();
   }
 
   // --- the steps of the scenarios ---
@@ -238,108 +282,21 @@ private:
 
   std::size_t draw(std::size_t low, std::size_t high) { return static_cast<std::size_t>(random_.between(low, high)); }
 
-  void open(subject& each) const {
-    each.machine.reset();
-    each.machine = opener_(each.number);
-    if (!each.machine) throw machine_fault{"the opener returns no machine", "Return one for each number"};
-    static_cast<void>(each.machine->sync());  // as the log does at its start
-  }
+  checked_machine open_at(std::size_t index) { return {opener_, opened_++, reference_, index}; }
 
-  subject open_at(std::size_t index) {
-    subject fresh{nullptr, opened_++, 0};
-    open(fresh);
-    if (fresh.machine->last_applied() != 0)
-      throw machine_fault{"last_applied is not 0 at first", "The opener must give each number its own, empty data"};
-    compare(fresh);
-    advance(fresh, index, end_);
-    return fresh;
-  }
-
-  void reopen(subject& each) {
-    const bool is_durable = each.machine->sync();
-    compare(each);
-    open(each);
-    const std::uint64_t kept = each.machine->last_applied();
-    if (!is_durable && kept != 0)
-      throw machine_fault{"it has kept its state, but sync returns false", "Let sync make it durable, and return true"};
-    if (is_durable && kept < each.index) {
-      throw machine_fault{"sync returned true at entry " + std::to_string(each.index) + ", but last_applied is now " +
-                          std::to_string(kept)};
-    }
-    if (!is_durable) each.index = 0;
-    compare(each);
-  }
-
-  void advance(subject& each, std::size_t to, std::size_t group) {
-    while (each.index < to) {
-      std::vector<committed_entry> next;
-      // Copies let a sanitizer find views that outlive their entry.
-      for (std::size_t i = each.index; i < to && next.size() < group; ++i)
-        next.push_back({i + 1, bytes::copy(entries_[i])});
-      for (const bytes& result : results_of(each, next)) {
-        if (each.index == results_.size()) results_.push_back(bytes::copy(result));
-        if (const bytes& expected = results_[each.index++]; result != expected) {
-          throw machine_fault{"the result of entry " + std::to_string(each.index) + " is " + quoted_result(result) +
-                              ": expected " + quoted_result(expected)};
-        }
-      }
-      compare(each);
-    }
-  }
-
-  static std::vector<bytes> results_of(const subject& each, const std::vector<committed_entry>& next) {
-    std::vector<bytes> results;
-    try {
-      each.machine->apply(next, results);
-    } catch (const std::exception& error) {
-      const std::uint64_t index = next[std::min(results.size(), next.size() - 1)].index;
-      throw machine_fault{"apply throws an exception at entry " + std::to_string(index) + ": " + error.what()};
-    }
-    if (results.size() == next.size()) return results;
-    throw machine_fault{
-        "apply adds " + std::to_string(results.size()) + " results for " + std::to_string(next.size()) + " entries",
-        "Add one for each, even if it is empty"};
-  }
-
-  void compare(const subject& each) {
-    if (const std::uint64_t reported = each.machine->last_applied(); reported != each.index)
-      throw machine_fault{"last_applied is " + std::to_string(reported) + ": expected " + std::to_string(each.index)};
-    const std::optional<std::uint64_t> digest = each.machine->digest();
-    if (each.index == digests_.size()) digests_.push_back(digest);
-    if (digest && digests_[each.index] && digest != digests_[each.index])
-      throw machine_fault{"the digest at index " + std::to_string(each.index) +
-                          " differs from that of the first machine"};
-  }
-
-  sample snapshot_of(const subject& source) {
-    sample_writer out;
-    source.machine->write_snapshot(out);
-    compare(source);
-    return {source.index, std::move(out.written)};
-  }
-
-  void load(subject& target, const sample& snapshot) {
-    sample_reader in{as_bytes(snapshot.data)};
-    target.machine->load_snapshot(snapshot.index, in);
-    static_cast<void>(target.machine->sync());
-    target.index = snapshot.index;
-    compare(target);
-  }
-
-  void load_and_finish(const sample& snapshot, std::size_t target_index) {
-    subject target = open_at(target_index);
-    load(target, snapshot);
-    advance(target, end_, end_);
+  void load_and_finish(const sample_snapshot& snapshot, std::size_t target_index) {
+    checked_machine target = open_at(target_index);
+    target.load(snapshot);
+    target.finish();
   }
 
   const machine_opener& opener_;
-  const std::vector<bytes>& entries_;
+  const machine_check_options& options_;
+  machines::reference_run reference_;
   std::size_t end_;
   detail::random random_;
   std::size_t opened_ = 0;
-  std::vector<bytes> results_;
-  std::vector<std::optional<std::uint64_t>> digests_;  // by index, from 0 on
-  std::vector<sample> samples_;
+  std::vector<sample_snapshot> samples_;
   std::vector<std::string> faults_;
 };
 
@@ -347,8 +304,13 @@ private:
 
 std::vector<std::string> check_state_machine(const machine_opener& open, const std::vector<bytes>& entries,
                                              std::uint64_t seed) {
+  return check_state_machine(open, entries, machine_check_options{.seed = seed});
+}
+
+std::vector<std::string> check_state_machine(const machine_opener& open, const std::vector<bytes>& entries,
+                                             const machine_check_options& options) {
   if (entries.size() < 2) return {"the check got " + std::to_string(entries.size()) + " entries: expected at least 2"};
-  return machine_check{open, entries, seed}.run();
+  return machine_check{open, entries, options}.run();
 }
 
 }  // namespace artillery::replication

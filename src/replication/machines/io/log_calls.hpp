@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <system_error>
 #include <tuple>
@@ -48,6 +49,11 @@ struct snapshot_call {
   detail::completion<index_signature> done;
   void fail(std::error_code why) { done(why, 0); }
 };
+struct status_call {
+  std::unique_ptr<log_status> known;  // a pointer keeps the other calls small
+  detail::completion<log_status_signature> done;
+  void fail(std::error_code why) { done(why, known == nullptr ? log_status{} : *known); }
+};
 struct entries_call {
   std::uint64_t from = 0;
   std::size_t bytes_max = 0;
@@ -65,8 +71,8 @@ struct trim_call {
 };
 
 struct log_call {
-  std::variant<submit_call, lead_call, deposed_call, resign_call, barrier_call, snapshot_call, entries_call, adopt_call,
-               trim_call>
+  std::variant<submit_call, lead_call, deposed_call, resign_call, barrier_call, snapshot_call, entries_call,
+               status_call, adopt_call, trim_call>
       what;
   duration timeout = default_timeout;
   ticket number = 0;

@@ -120,6 +120,7 @@ void log_driver::on_stop(std::error_code why) {
 }
 
 void log_driver::let_go() noexcept {
+  is_detached_ = true;
   std::unique_lock guard{mutex_};
   if (chain_) core_.abdicate({clock::now(), *this});
   chain_.reset();
@@ -182,6 +183,7 @@ void log_driver::follow(const machines::host_state& host) {
 void log_driver::hand_on_events() {
   if (ending_) return stop(ending_->error);
   pass_on_results(errc::not_running);
+  if (!status_waits_.empty() && status_waits_.take_stamp(core_.stamp())) status_waits_.update(status());
 }
 
 void log_driver::pass_on_results(std::error_code ended) {
@@ -255,6 +257,8 @@ void log_driver::begin(machines::log_call& asked, const machines::log_context& a
   } else if (auto* adopt = std::get_if<machines::adopt_call>(&asked.what)) {
     barriers_.add(asked.number, std::move(adopt->done));
     core_.adopt(asked.number, at);
+  } else if (auto* wait = std::get_if<machines::status_call>(&asked.what)) {
+    status_waits_.add(asked.number, std::move(*wait));
   } else if (auto* trim = std::get_if<machines::trim_call>(&asked.what)) {
     trims_.add(asked.number, std::move(trim->done));
     core_.trim(asked.number, trim->before, deadline, at);
@@ -264,6 +268,7 @@ void log_driver::begin(machines::log_call& asked, const machines::log_context& a
 void log_driver::cancel(ticket number) {
   input([this, number](time_point now) {
     take_step(now);  // the call may still be in the inbox
+    status_waits_.cancel(number);
     const std::lock_guard guard{mutex_};
     core_.cancel(number);
     inputs_->wake();  // it may have ended a term or a candidacy
@@ -274,11 +279,15 @@ void log_driver::cancel(ticket number) {
   });
 }
 
-/// Fails the calls that have not reached the core.
+/// Fails the calls that have not reached the core, and ends the waits for a status.
 void log_driver::refuse_calls(std::error_code why) {
   for (machines::log_call& each : std::exchange(taken_calls_, {})) each.fail(why);  // of a step that has thrown
   calls_.take(taken_calls_);
-  for (machines::log_call& each : std::exchange(taken_calls_, {})) each.fail(why);
+  for (machines::log_call& each : std::exchange(taken_calls_, {})) {
+    auto* const wait = std::get_if<machines::status_call>(&each.what);
+    wait == nullptr ? each.fail(why) : status_waits_.add(each.number, std::move(*wait));
+  }
+  if (!status_waits_.empty()) status_waits_.end(is_detached_ ? asio::error::operation_aborted : why, status());
 }
 
 // --- other threads ---

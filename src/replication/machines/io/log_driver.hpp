@@ -18,6 +18,7 @@
 #include "replication/machines/io/log_calls.hpp"
 #include "replication/machines/io/log_threads.hpp"
 #include "replication/machines/io/shared_position.hpp"
+#include "replication/machines/io/status_waits.hpp"
 #include "replication/machines/log_core.hpp"
 
 namespace artillery::replication {
@@ -101,6 +102,7 @@ private:
   mutable std::atomic<bool> has_tried_barrier_{false};  // since the last step
   std::atomic<bool> has_dropped_entry_{false};          // likewise
   std::atomic<ticket> next_call_{1};
+  std::atomic<bool> is_detached_{false};
   inbox<machines::log_call> calls_;
 
   // guarded by the mutex
@@ -119,6 +121,7 @@ private:
   std::optional<time_point> wakes_at_;
   std::vector<machines::log_inbox::input> taken_inputs_;
   std::vector<machines::log_call> taken_calls_;
+  machines::status_waits status_waits_{config_.waiting_max};
   machines::open_calls<submit_result> submits_;
   machines::open_calls<std::uint64_t> barriers_;
   machines::open_calls<std::vector<committed_entry>> reads_;

@@ -109,6 +109,11 @@ bool replicated_log::try_barrier() const {
   return driver_->try_barrier().has_value();
 }
 
+void replicated_log::start_wait_status(const driver& self, log_status known,
+                                       detail::completion<log_status_signature> done) {
+  self->put({machines::status_call{std::make_unique<log_status>(std::move(known)), std::move(done)}});
+}
+
 log_status replicated_log::status() const {
   return driver_->status();
 }
