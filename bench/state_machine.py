@@ -2,14 +2,20 @@
 """Measures a replicated state machine in three processes. bench/peers/state_machine/README.md has the method."""
 import argparse
 import functools
+from pathlib import Path
 
+from clusters.chain import BUILD
+from clusters.machine_database import database_rows
+from clusters.machine_leaders import failover_rows, hand_over_rows, term_rows
 from clusters.machine_options import add_member_options
 from clusters.machine_report import report
 from clusters.machine_space import growth_rows, snapshot_rows
 from clusters.machine_speed import TARGETS, speed_rows
 from clusters.site import positive, run_program, some_of
 
-GROUPS = {name: speed_rows for name in TARGETS} | {"snapshot": snapshot_rows, "growth": growth_rows}
+GROUPS = {name: speed_rows for name in TARGETS} | {
+    "failover": failover_rows, "hand-over": hand_over_rows, "term": term_rows,
+    "snapshot": snapshot_rows, "growth": growth_rows, "database": database_rows, "resume": database_rows}
 
 
 def arguments() -> argparse.Namespace:
@@ -21,7 +27,11 @@ def arguments() -> argparse.Namespace:
         help="also measure the bare chains, and nodes without disks")
     add("--snapshot-mib", type=positive, default=2048, help="size of the snapshot")
     add("--entries", type=positive, default=10_000_000, help="of growth")
-    add("--writers", type=positive, default=64, help="entries in flight during snapshot and growth")
+    add("--writers", type=positive, default=64, help="entries in flight in failover, hand-over, snapshot and growth")
+    add("--database-mib", type=positive, default=10240, help="size of the RocksDB in database and resume")
+    add("--server", type=Path, default=BUILD / "release/examples/example_rocksdb", help="that replicates the RocksDB")
+    add("--digests", action=argparse.BooleanOptionalAction, default=True,
+        help="the servers hash and compare their databases before they serve")
     add_member_options(parser)
     given = parser.parse_args()
     if given.entries < 3_000_000:

@@ -1,4 +1,4 @@
-"""Counts of the kernel that a process cannot get from getrusage: TCP messages and system calls."""
+"""Counts of the kernel that a process cannot get from getrusage: traffic and system calls."""
 import contextlib
 import ctypes
 import os
@@ -17,6 +17,11 @@ def tcp_messages(pid: int) -> int:
     lines = Path(f"/proc/{pid}/net/netstat").read_text().splitlines()
     names, values = (line.split() for line in lines if line.startswith("TcpExt:"))
     return int(values[names.index("TCPOrigDataSent")])
+
+
+def sent_bytes(pid: int) -> int:
+    """Returns the bytes, with headers, that the machine of this process has sent to the bridge."""
+    return int(Path(f"/proc/{pid}/net/dev").read_text().partition("eth0:")[2].split()[8])
 
 
 def _open_counter(thread: int) -> int:

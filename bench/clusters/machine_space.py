@@ -31,12 +31,14 @@ def take_peak_mib(site: Site, name: str) -> float:
 
 
 def disk_mib(site: Site, name: str) -> float:
-    blocks = 0
+    """Counts a file with several hard links once."""
+    blocks = {}
     for folder, _, files in os.walk(site.folder / name):
         for file in files:
             with contextlib.suppress(FileNotFoundError):
-                blocks += Path(folder, file).stat().st_blocks
-    return blocks / 2048
+                found = Path(folder, file).stat()
+                blocks[found.st_ino] = found.st_blocks
+    return sum(blocks.values()) / 2048
 
 
 def snapshot_rows(given: argparse.Namespace) -> Iterator[Row]:

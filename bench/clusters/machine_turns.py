@@ -10,7 +10,7 @@ from typing import NamedTuple
 from harness import wait_until
 
 from .chain import Chain
-from .machines import Load, Machines, Member, new_machines, rate
+from .machines import TERMS, Load, Machines, Member, new_machines, rate
 
 FILL_BYTES = 4096  # large writes fill the first segments sooner
 WARM_UP_WRITES = 40_000  # more than `memory_bytes`, so that each append also erases
@@ -39,6 +39,8 @@ def warm_clusters(members: dict[str, Member], load: Load, given: argparse.Namesp
         clusters = {name: running.enter_context(new_machines(name, member, given)) for name, member in members.items()}
         for name, machines in clusters.items():
             print(f"warm-up: {name}", file=sys.stderr)
+            if members[name].variant == TERMS:
+                machines.move_leader(machines.settle()[0])
             if members[name].has_segments():
                 write(machines, (given.warm_up_mib << 20) // FILL_BYTES, Load(256, size=FILL_BYTES))
             write(machines, WARM_UP_WRITES, load._replace(writers=256))

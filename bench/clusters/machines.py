@@ -13,6 +13,7 @@ from .site import ADDRESSES, HUB, Site, entering, new_site
 
 OURS, NO_DISKS, FLOOR, RAFT, RAFT_GROUPED = "ours", "without disks", "bare chain", "libraft", "libraft grouped"
 THREADS, BASELINE = "bare, threads", "baseline"
+TERMS = "terms"  # the variant in which all members are candidates, and only the leader writes
 PORT = 7946
 
 State = dict[str, int]
@@ -71,11 +72,11 @@ class Machines:
         self.site[name].kill()
         del self._loads[name]
 
-    def state(self, name: str) -> State:
+    def state(self, name: str, resigns: bool = False) -> State:
         process = self.site[name].popen
         assert process.stdin and process.stdout
         with contextlib.suppress(BrokenPipeError):
-            process.stdin.write(b"%d %d %d %d\n" % self._loads[name])
+            process.stdin.write(b"%d %d %d %d%s\n" % (*self._loads[name], b" resign" * resigns))
             process.stdin.flush()
         if not select.select([process.stdout], [], [], 30)[0] or not (line := process.stdout.readline()):
             raise RuntimeError(f"member {name} ({self.name}) has ended, or does not answer")
@@ -101,6 +102,19 @@ class Machines:
         wait_until(f"three machines have all acknowledged entries ({self.name})", is_settled, interval=0.01)
         return sorted(self._loads, key=lambda name: self.state(name)["place"])
 
+    def leader(self) -> str:
+        """Waits until a member of the variant TERMS leads."""
+        return wait_until(f"a member leads ({self.name})", interval=0.02,
+                          condition=lambda: next((name for name in self._loads if self.state(name)["leads"]), None))
+
+    def move_leader(self, name: str) -> None:
+        def has_arrived() -> bool:
+            leader = self.leader()
+            self.state(leader, resigns=leader != name)
+            return leader == name
+
+        wait_until(f"{name} leads ({self.name})", has_arrived)
+
     def pids(self) -> list[int]:
         return [self.site[name].pid for name in self._loads]
 
@@ -114,7 +128,8 @@ def new_machines(name: str, member: Member, given: argparse.Namespace) -> Iterat
         try:
             machines = Machines(site, name, member)
             yield machines
-            machines.settle()
+            if len(machines.pids()) == len(ADDRESSES):
+                machines.settle()
         finally:
             if given.keep:
                 site.keep_logs(given.keep / name)

@@ -55,6 +55,10 @@ command_bench() {
       esac
     done
   fi
+  if [[ " ${names[*]} " == *" state_machine "* && " $* " =~ [\ ,=](database|resume)[\ ,] ]]; then
+    need "$packages_test"
+    targets+=(bench_rocksdb_fill)
+  fi
   configure release
   ((${#names[@]})) || read -ra names <<<"$(bench_names)"
   if [[ " ${names[*]} " == *" scale "* && " $* " != *" --no-peers "* ]]; then

@@ -5,6 +5,12 @@ add_custom_target(bench_state_machine DEPENDS bench_log_member bench_bare_member
 add_custom_target(bench_counts)
 add_dependencies(bench_counts bench_state_machine)
 
+# Only the groups `database` and `resume` need these.
+if(TARGET example_rocksdb)
+  artillery_bench(rocksdb_fill SOURCES rocksdb_fill.cpp LINKS rocksdb::rocksdb)
+  add_dependencies(bench_rocksdb_fill example_rocksdb)
+endif()
+
 # `./dev bench state_machine --peers` installs these.
 find_library(ARTILLERY_RAFT_LIBRARY raft)
 find_library(ARTILLERY_UV_LIBRARY uv)

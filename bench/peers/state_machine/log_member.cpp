@@ -77,6 +77,17 @@ public:
     if (has_log) log_.emplace(node_, machine_);
   }
 
+  /// Makes this member a candidate: it writes only while it leads, and in its term.
+  void campaign() {
+    load_.set_role(peers::member_role::candidate);
+    log_->async_lead([this](std::error_code error, std::uint64_t term) {
+      if (error) peers::fail_member("async_lead", error.message());
+      options_.term = term;
+      load_.set_role(peers::member_role::writer);
+      submit(load_.begin_writes());
+    });
+  }
+
   void run() {
     node_.async_run([](std::error_code error) { peers::fail_member("the node", error.message()); });
     if (log_) log_->async_run([this](std::error_code) { peers::fail_member("the log", log_->status().problem); });
@@ -97,16 +108,32 @@ private:
   void obey() {
     load_.read_command();
     entry_.resize(load_.size(), 'e');
+    if (load_.role() == peers::member_role::resigning) hand_over();
     answer();
     submit(load_.begin_writes());
     read();
   }
 
+  std::size_t place_in(const replication::view& chain) const {
+    const auto own = std::ranges::find(chain.replicas, node_.self().id, [](const auto& each) { return each.id.node; });
+    return static_cast<std::size_t>(own - chain.replicas.begin());
+  }
+
+  /// The successor is the next replica; after the tail, the head.
+  void hand_over() {
+    load_.set_role(peers::member_role::candidate);
+    const replication::view chain = node_.chain().value_or(replication::view{});
+    const artillery::node_id successor = chain.replicas.at((place_in(chain) + 1) % 3).id.node;
+    log_->async_resign(options_.term, successor, [this](std::error_code error) {
+      if (error) peers::fail_member("async_resign", error.message());
+      campaign();
+    });
+  }
+
   void answer() {
     const replication::view chain = node_.chain().value_or(replication::view{});
-    const auto own = std::ranges::find(chain.replicas, node_.self().id, [](const auto& each) { return each.id.node; });
-    const auto place = static_cast<std::uint64_t>(own - chain.replicas.begin());
-    bool is_ready = own != chain.replicas.end() && chain.replicas.size() == 3;
+    const std::uint64_t place = place_in(chain);
+    bool is_ready = place < 3 && chain.replicas.size() == 3;
     std::uint64_t epochs = chain.epoch;
     for (const auto& each : artillery::chains::status_of(node_).chains) {
       is_ready = is_ready && is_placed(each);
@@ -127,7 +154,7 @@ private:
     for (; count > 0; --count) log_ ? submit_entry() : put();
   }
   void submit_entry() {
-    log_->async_submit(entry_, [this](std::error_code error, const replication::submit_result& result) {
+    log_->async_submit(entry_, options_, [this](std::error_code error, const replication::submit_result& result) {
       if (error || !result.value) peers::fail_member("async_submit", error.message() + ' ' + result.problem);
       end_write();
     });
@@ -156,6 +183,7 @@ private:
   }
 
   std::string entry_;  // each call copies it
+  replication::submit_options options_;
   std::uint64_t puts_ = 0;
   peers::member_load load_;
   asio::io_context context_{1};
@@ -170,10 +198,11 @@ private:
 
 int main(int count, char** words) try {
   const std::string variant = count < 5 ? "" : words[1];
-  const bool has_log = variant.starts_with("log=");
+  const bool has_terms = variant == "terms";
+  const bool has_log = has_terms || variant.starts_with("log=");
   if (!has_log && !variant.starts_with("puts="))
-    throw std::invalid_argument{"expected log=PADDING_MIB|puts=CHAINS DIRECTORY OWN_ADDRESS ALL_ADDRESSES..."};
-  const std::size_t number = std::stoul(variant.substr(variant.find('=') + 1));
+    throw std::invalid_argument{"expected log=PADDING_MIB|terms|puts=CHAINS DIRECTORY OWN_ADDRESS ALL_ADDRESSES..."};
+  const std::size_t number = has_terms ? 0 : std::stoul(variant.substr(variant.find('=') + 1));
   artillery::node_config config;
   if (!has_log && number > 1) config.chains = artillery::chains::layout({.count = number});
   config.directory = words[2];
@@ -186,7 +215,9 @@ int main(int count, char** words) try {
     const auto now = artillery::clock::now().time_since_epoch() / std::chrono::milliseconds{1};
     std::cerr << now << " ms " << component << ": " << message << '\n';
   };
-  log_member{std::move(config), has_log, has_log ? number : 0}.run();
+  log_member member{std::move(config), has_log, has_log ? number : 0};
+  if (has_terms) member.campaign();
+  member.run();
 } catch (const std::exception& failed) {
   peers::fail_member("the member", failed.what());
 }

@@ -31,6 +31,9 @@ struct {
   peers::member_load load;
   std::uint64_t count = 0;
   bool groups = false;
+  bool has_terms = false;
+  raft_index inherited = 0;  // the last entry of earlier leaders
+  struct raft_transfer transfer{};
 } self;
 
 void check(const char* call, int status) {
@@ -53,8 +56,21 @@ void submit(std::uint64_t count) {
   }
 }
 
+/// Lets this member write while it leads. It hands over to the next member, after its open entries.
+void update_role() {
+  const bool leads = raft_state(&self.server) == RAFT_LEADER && self.server.transfer == nullptr;
+  if (self.load.role() == peers::member_role::candidate && leads) {
+    self.inherited = raft_last_index(&self.server);
+    self.load.set_role(peers::member_role::writer);
+  } else if (self.load.role() == peers::member_role::resigning && !self.load.has_open_writes()) {
+    check("raft_transfer", raft_transfer(&self.server, &self.transfer, (self.server.id % 3) + 1, nullptr));
+    self.load.set_role(peers::member_role::candidate);
+  }
+}
+
 /// Runs before the event loop waits.
 void start_calls(uv_prepare_t* /*handle*/) {
+  if (self.has_terms) update_role();
   submit(self.load.begin_writes());
   const auto passed = [](struct raft_barrier* request, int status) {
     end_request(request, status);
@@ -82,7 +98,7 @@ void make_machine() {
   // A write ends here, since the callback of a group reports only its first entry.
   self.machine.apply = [](raft_fsm*, const raft_buffer*, void** result) {
     ++self.count;
-    self.load.end_write();
+    if (raft_last_applied(&self.server) >= self.inherited) self.load.end_write();
     *result = nullptr;
     return 0;
   };
@@ -134,9 +150,12 @@ void start_server(const char* directory, const std::string& own, std::span<char*
 }  // namespace
 
 int main(int count, char** words) {
-  if (count < 5) peers::fail_member("the start", "expected single|grouped DIRECTORY OWN_ADDRESS ALL_ADDRESSES...");
+  if (count < 5)
+    peers::fail_member("the start", "expected single|grouped|terms DIRECTORY OWN_ADDRESS ALL_ADDRESSES...");
   std::signal(SIGPIPE, SIG_IGN);
-  self.groups = std::string{words[1]} == "grouped";
+  self.has_terms = std::string{words[1]} == "terms";
+  if (self.has_terms) self.load.set_role(peers::member_role::candidate);
+  self.groups = self.has_terms || std::string{words[1]} == "grouped";
   make_machine();
   start_server(words[2], words[3], {words + 4, words + count});
 
