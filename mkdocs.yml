@@ -71,6 +71,7 @@ nav:
       - reference/security.md
       - reference/backups.md
       - Recovery: reference/recovery.md
+      - Leadership: reference/leadership.md
       - Wrong state machines: reference/state-machine-checks.md
       - reference/redis.md
       - reference/bench.md
