@@ -85,6 +85,20 @@ TEST_CASE("a node with a slow digest is compared at its start, while another one
   CHECK(is_compared());
 }
 
+TEST_CASE("the receiver of a snapshot hashes it only once, also under load", "[log][sim]") {
+  log_scene scene{log_kind::on_disk, [](sim::machine& each) {
+                    hashing_for(500ms)(each);
+                    each.log.config.digest_interval = 100'000;
+                  }};
+  scene.write_past_trim(0);
+  scene.keep_writing(0);
+  scene.cluster.start(scene.at(3));
+  scene.await([&] { return scene.status(3).snapshots_loaded == 1; });
+  const duration before = scene.log(3).workers().digests().total();
+  scene.await([&] { return scene.status(3).state == machine_state::complete; });
+  CHECK(scene.log(3).workers().digests().total() - before < 1s);
+}
+
 TEST_CASE("idle nodes take turns with long digests that do not resume applying", "[log][sim]") {
   log_scene scene{log_kind::on_disk, hashing_for(1s, false)};
   scene.at(2).ailments.diverges = true;

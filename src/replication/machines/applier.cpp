@@ -202,6 +202,7 @@ void applier::on_read(ticket which, const disk_result& result, const local_log& 
 
 void applier::write_snapshot(const local_log& log, const log_step& step) {
   is_writing_ = true;
+  if (synced_) schedule_.note_snapshot(applied_, step.now);
   const position at{log.end().log, applied_ == log.end().index ? log.end().epoch : epoch_, applied_};
   run({.what = machine_job::kind::write_snapshot, .at = at}, step);
   if (mutant(log_mutation::applies_in_snapshot)) resume(machine_job::kind::write_snapshot);

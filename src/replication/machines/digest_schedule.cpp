@@ -18,6 +18,12 @@ void digest_schedule::note_applied(std::uint64_t index, bool is_hashing, const l
   std::fill_n(passed_at_.begin(), level + 1, step.now);
 }
 
+void digest_schedule::note_snapshot(std::uint64_t index, time_point now) noexcept {
+  if (!resumes_ || now < snapshot_at_ + 10 * cost_) return;
+  snapshot_index_ = index;
+  snapshot_at_ = now;
+}
+
 void digest_schedule::note_digest(duration took, bool resumes, time_point now) noexcept {
   constexpr duration short_digest = std::chrono::milliseconds{10};
   if (!took_) passed_at_.fill(now);
@@ -38,7 +44,7 @@ bool digest_schedule::is_due(std::uint64_t applied, std::uint64_t last, const di
   bool has_time = reached_.span >= 10 * cost && reached_.rest >= 3 * cost;
   if (mutant(log_mutation::digests_never_rest)) has_time = true;
   if (mutant(log_mutation::digests_meet_by_chance)) has_time = reached_.rest >= 10 * cost_;
-  if (demand.wants_digest || (applied == reached_.index && has_time)) return true;
+  if (demand.wants_digest || applied == snapshot_index_ || (applied == reached_.index && has_time)) return true;
   // The idle timers of slow nodes expire at different times, so between different entries.
   const bool joins = cost > duration{} && applied == demand.others_at && step.is_due(ended_at_ + 3 * cost_);
   const time_point idle_at = std::max(applied_at_ + idle_time, ended_at_ + 100 * std::max(cost, took_.value_or(cost)));

@@ -24,6 +24,8 @@ class digest_schedule {
 public:
   /// `is_hashing`: an earlier digest is still running.
   void note_applied(std::uint64_t index, bool is_hashing, const log_step& step) noexcept;
+  /// A snapshot for other nodes begins. With a digest of the same index, its receiver needs to hash only once.
+  void note_snapshot(std::uint64_t index, time_point now) noexcept;
   /// `resumes`: the machine has called `resume_applying`.
   void note_digest(duration took, bool resumes, time_point now) noexcept;
   /// Whether the state after `applied`, which has no digest yet, must be hashed now. `last`: the journal's end.
@@ -44,6 +46,8 @@ private:
 
   std::array<time_point, 32> passed_at_{};  // by level k: the last multiple of `digest_interval` * 2^k
   multiple reached_;
+  std::uint64_t snapshot_index_ = 0;
+  time_point snapshot_at_ = time_point::min();
   time_point applied_at_{};
   time_point ended_at_{};
   std::optional<duration> took_;
