@@ -60,6 +60,14 @@ if(artillery_has_sqlite AND TARGET artillery_admin)  # tests/system/sqlite runs 
   artillery_example(sqlite LINKS admin node artillery::sqlite ARGUMENTS "${CMAKE_CURRENT_BINARY_DIR}/sqlite")
   set_tests_properties("example: sqlite" PROPERTIES FAIL_REGULAR_EXPRESSION "(^|\n)(failed|refused) ")
 endif()
+if(artillery_has_Rocksdb AND TARGET artillery_admin)  # a server, which tests/system/rocksdb runs
+  add_library(example_rocksdb_engine STATIC rocksdb/database.cpp rocksdb/rocksdb_machine.cpp rocksdb/writer.cpp)
+  target_link_libraries(example_rocksdb_engine PUBLIC artillery_node rocksdb::rocksdb PRIVATE artillery_warnings)
+  add_executable(example_rocksdb rocksdb/main.cpp rocksdb/server.cpp rocksdb/settings.cpp)
+  target_link_libraries(example_rocksdb PRIVATE example_rocksdb_engine artillery_admin artillery_warnings)
+  set_target_properties(example_rocksdb example_rocksdb_engine PROPERTIES CXX_EXTENSIONS OFF UNITY_BUILD ON)
+  artillery_tier(system example_rocksdb example_rocksdb_engine)
+endif()
 
 # A C compiler cannot link the sanitizer's runtime of another compiler, and Python does not load any.
 if(TARGET artillery_c AND NOT ARTILLERY_SANITIZE)

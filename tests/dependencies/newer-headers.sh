@@ -20,6 +20,7 @@ succeeds compile tools/artillery/commands/members.cpp "$libraries/CLI" -I"$sourc
 succeeds compile src/admin/service.cpp "$libraries/asio"
 succeeds compile src/etcd/io/http_client.cpp "$libraries/curl"
 succeeds compile src/rocksdb_store/rocksdb_store.cpp "$libraries/rocksdb"
+for file in database rocksdb_machine writer; do succeeds compile "examples/rocksdb/$file.cpp" "$libraries/rocksdb"; done
 succeeds compile src/tls/keys/certificates.cpp "$openssl/openssl"
 succeeds compile src/net/stream/framed_stream.cpp "$libraries/asio"
 succeeds compile src/net/strand.cpp "$libraries/asio"

@@ -3,13 +3,12 @@ artillery_tier(system)
 # The short form of `./dev check guarantees` (README.md). A sanitizer does not run with the preloaded disk.
 find_program(ARTILLERY_PYTHON python3 HINTS /usr/bin)
 if(NOT TARGET artillery_demo OR NOT TARGET artillery_rocksdb_store OR NOT TARGET artillery_etcd
-    OR NOT artillery_has_sqlite OR NOT ARTILLERY_PYTHON OR ARTILLERY_SANITIZE)
+    OR NOT ARTILLERY_EXAMPLES OR NOT ARTILLERY_PYTHON OR ARTILLERY_SANITIZE)
   return()
 endif()
 
-artillery_program(embedded_node SOURCES embedded_node.cpp
-  LINKS admin node artillery::sqlite nlohmann_json::nlohmann_json)
-add_dependencies(embedded_node artillery preloaded_disk)
+artillery_program(embedded_node SOURCES embedded_node.cpp LINKS admin node nlohmann_json::nlohmann_json)
+add_dependencies(embedded_node artillery example_rocksdb preloaded_disk)
 
 add_test(NAME "guarantees: the checker notices wrong answers"
   COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/ledger_test.py")

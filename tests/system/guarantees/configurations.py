@@ -9,7 +9,7 @@ class Configuration:
     chains: int = 0  # 0: one chain with its own voters
     rocksdb: bool = False
     etcd: bool = False
-    state_machine: str = ""  # where an embedded node keeps it: "memory" or "disk"
+    state_machine: str = ""  # "memory": embedded_node.cpp; "disk": examples/rocksdb
 
 
 CONFIGURATIONS = {each.name: each for each in (

@@ -1,10 +1,7 @@
-// A key-value server whose state machine is SQLite, in memory or on disk. Its data socket answers `put`, `get` and
-// `del` like an agent's control socket, so that one client can load all configurations.
-#include <sqlite3.h>
-
+// A key-value server whose state machine is in memory. Its data socket answers `put`, `get` and `del` like an agent's
+// control socket, so that the same client can load it.
 #include <artillery/admin.hpp>
 #include <artillery/node.hpp>
-#include <artillery/node/backup.hpp>
 #include <artillery/replication/replicated_log.hpp>
 #include <asio/detached.hpp>
 #include <asio/local/stream_protocol.hpp>
@@ -13,6 +10,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
+#include <map>
 #include <mutex>
 #include <nlohmann/json.hpp>
 #include <thread>
@@ -25,115 +23,57 @@ using namespace artillery::replication;
 using nlohmann::json;
 using unix_stream = asio::local::stream_protocol;
 
-class database {
-public:
-  explicit database(const std::string& path) {
-    sqlite3* opened = nullptr;
-    const int code = sqlite3_open(path.c_str(), &opened);
-    db_.reset(opened);
-    check(code);
-  }
-  /// Returns the first column of the first row, if there is one.
-  std::optional<std::string> run(const char* sql, std::initializer_list<std::string_view> arguments = {}) {
-    sqlite3_stmt* query = nullptr;
-    check(sqlite3_prepare_v2(db_.get(), sql, -1, &query, nullptr));
-    const std::unique_ptr<sqlite3_stmt, int (*)(sqlite3_stmt*)> owned{query, sqlite3_finalize};
-    int place = 0;
-    for (const std::string_view each : arguments)
-      check(sqlite3_bind_blob64(query, ++place, each.data(), each.size(), nullptr));
-    if (check(sqlite3_step(query)) == SQLITE_DONE) return std::nullopt;
-    const auto* const data = static_cast<const char*>(sqlite3_column_blob(query, 0));
-    return std::string{data, data + sqlite3_column_bytes(query, 0)};
-  }
-  void transact(const std::function<void()>& work) try {
-    run("BEGIN");
-    work();
-    run("COMMIT");
-  } catch (...) {
-    if (sqlite3_get_autocommit(db_.get()) == 0) run("ROLLBACK");
-    throw;
-  }
-
-private:
-  int check(int code) const {
-    if (code == SQLITE_OK || code == SQLITE_ROW || code == SQLITE_DONE) return code;
-    throw std::runtime_error{sqlite3_errmsg(db_.get())};
-  }
-
-  std::unique_ptr<sqlite3, int (*)(sqlite3*)> db_{nullptr, sqlite3_close};
-};
-
 /// An entry is "KEY VALUE", or only "KEY" to erase it. A snapshot is a series of entries, each after its size.
 class key_value_machine final : public state_machine {
 public:
-  /// Without a path, the state is in memory.
-  explicit key_value_machine(const std::string& path)
-      : is_on_disk_{!path.empty()}, db_{is_on_disk_ ? path : ":memory:"} {
-    db_.run("PRAGMA journal_mode = WAL");
-    db_.run("CREATE TABLE IF NOT EXISTS objects(key PRIMARY KEY, value)");
-    db_.run("CREATE TABLE IF NOT EXISTS log AS SELECT '0' AS applied, '' AS history");
-  }
   void apply(std::span<const committed_entry> entries, std::vector<bytes>& results) override {
-    advance_to(entries.back().index, [&] {
-      for (const committed_entry& each : entries) execute(each.data.text());
-    });
+    const std::lock_guard guard{mutex_};
+    for (const committed_entry& each : entries) {
+      execute(each.data.text(), objects_);
+      applied_ = each.index;
+    }
     results.resize(entries.size());
   }
-  std::uint64_t last_applied() override { return std::stoull(run("SELECT applied FROM log").value()); }
-  bool sync() override {
-    for (const char* each : {"PRAGMA synchronous = FULL", "PRAGMA user_version = 1", "PRAGMA synchronous = NORMAL"})
-      run(each);
-    return is_on_disk_;
-  }
-  std::optional<std::string> stored_history_id() override {
-    return is_on_disk_ ? run("SELECT history FROM log") : std::nullopt;
-  }
-  void store_history_id(const std::string& id) override { run("UPDATE log SET history = ?", {id}); }
+  std::uint64_t last_applied() override { return applied_; }
   void write_snapshot(snapshot_writer& out) override {
-    for (std::optional key = std::string{};
-         (key = run("SELECT key FROM objects WHERE key > ? ORDER BY key", {*key}));) {
-      const std::string entry = *key + ' ' + get(*key).value();
+    for (const auto& [key, value] : objects_) {
+      const std::string entry = key + ' ' + value;
       const std::size_t size = entry.size();
       out.write(std::as_bytes(std::span{&size, 1}));
       out.write_text(entry);
     }
   }
   void load_snapshot(std::uint64_t index, snapshot_reader& in) override {
-    advance_to(index, [&] {
-      db_.run("DELETE FROM objects");
-      for (std::size_t size = 0; in.read(std::as_writable_bytes(std::span{&size, 1})) != 0;) {
-        std::string entry(size, ' ');
-        if (in.read(std::as_writable_bytes(std::span{entry})) != size) throw std::runtime_error{"a truncated snapshot"};
-        execute(entry);
-      }
-    });
+    object_map loaded;
+    for (std::size_t size = 0; in.read(std::as_writable_bytes(std::span{&size, 1})) != 0;) {
+      std::string entry(size, ' ');
+      if (in.read(std::as_writable_bytes(std::span{entry})) != size) throw std::runtime_error{"a truncated snapshot"};
+      execute(entry, loaded);
+    }
+    const std::lock_guard guard{mutex_};
+    objects_ = std::move(loaded);
+    applied_ = index;
   }
-  bool recover_after_exception() override { return true; }  // `transact` has rolled back
-  std::optional<std::string> get(std::string_view key) { return run("SELECT value FROM objects WHERE key = ?", {key}); }
+  bool recover_after_exception() override { return true; }  // an entry that throws changes nothing
+  std::optional<std::string> get(const std::string& key) {
+    const std::lock_guard guard{mutex_};
+    return objects_.contains(key) ? std::optional{objects_.at(key)} : std::nullopt;
+  }
 
 private:
-  std::optional<std::string> run(const char* sql, std::initializer_list<std::string_view> arguments = {}) {
-    const std::lock_guard guard{mutex_};
-    return db_.run(sql, arguments);
-  }
-  void advance_to(std::uint64_t index, const std::function<void()>& change) {
-    const std::lock_guard guard{mutex_};
-    db_.transact([&] {
-      change();
-      db_.run("UPDATE log SET applied = ?", {std::to_string(index)});
-    });
-  }
-  void execute(std::string_view entry) {
+  using object_map = std::map<std::string, std::string>;
+
+  static void execute(std::string_view entry, object_map& objects) {
     const std::size_t space = entry.find(' ');
     if (space == std::string_view::npos)
-      db_.run("DELETE FROM objects WHERE key = ?", {entry});
+      objects.erase(std::string{entry});
     else
-      db_.run("REPLACE INTO objects VALUES (?, ?)", {entry.substr(0, space), entry.substr(space + 1)});
+      objects.insert_or_assign(std::string{entry.substr(0, space)}, entry.substr(space + 1));
   }
 
-  bool is_on_disk_;
   std::mutex mutex_;
-  database db_;
+  object_map objects_;
+  std::uint64_t applied_ = 0;
 };
 
 std::string answer(const json& request, const std::string& body, replicated_log& log, key_value_machine& machine) try {
@@ -182,12 +122,7 @@ node_config config_of(const json& settings) {
 
 int main(int argc, char** argv) try {
   const json settings = json::parse(argc >= 2 ? argv[1] : "");
-  key_value_machine machine{settings.at("database").get<std::string>()};
-  if (argc == 3) {
-    const directory_backup made = back_up_directory(config_of(settings).directory, argv[2], machine);
-    std::cerr << made.explanation << '\n';
-    return made.error ? 1 : 0;
-  }
+  key_value_machine machine;
   asio::thread_pool pool{1};
   node here{pool.get_executor(), config_of(settings)};
   // These are small, so that little data needs snapshots.
@@ -207,6 +142,6 @@ int main(int argc, char** argv) try {
   admin.async_run(asio::detached);
   while (true) std::thread{serve, clients.accept(), std::ref(log), std::ref(machine)}.detach();
 } catch (const std::exception& error) {
-  std::cerr << error.what() << "\nusage: embedded_node JSON_SETTINGS [BACKUP_TO_WRITE]; see hosts.py\n";
+  std::cerr << error.what() << "\nusage: embedded_node JSON_SETTINGS; see hosts.py\n";
   return 1;
 }

@@ -6,6 +6,7 @@ import os
 import shutil
 
 from harness import Agent, Connection, check, run
+from rocksdb_client import RocksdbClient
 
 MIB = 1 << 20
 BRIDGE_ADDRESS = "10.9.0.254"
@@ -26,6 +27,7 @@ class Host(Agent):
         self.host, self.link = f"10.9.0.{number + 1}", f"to-{name}"
         self.disk, self.directory = self.directory, self.directory / "node"
         self.data_socket = self.socket.with_suffix(".data") if configuration.state_machine else self.socket
+        self.client_address = f"{self.host}:7000"  # of the RocksDB example
         self.delay_file = self.socket.with_suffix(".delay")
         self.expect, self.replace_after = 3, None  # seconds; None is the default
         self.options += ["--cluster", "suite", "--insecure", "--log-level", "info"]
@@ -42,19 +44,26 @@ class Host(Agent):
         if not self.configuration.state_machine:
             replacing = ["--replace-after", f"{self.replace_after}s"] if self.replace_after else []
             return [*super().command_line(), "--expect", self.expect, *replacing]
-        database = self.disk / "data.sqlite" if self.configuration.state_machine == "disk" else ""
+        if self.configuration.state_machine == "disk":  # the log is small, so that little data needs snapshots
+            return [self.programs.example_rocksdb, "--cluster", "suite", "--dir", self.disk, "--socket", self.socket,
+                    "--listen", self.client_address, "--bind", self.address, "--expect", self.expect,
+                    "--replication-port", self.replication_port, *(f"--seed={each}" for each in self.seeds),
+                    "--memory-bytes", MIB, "--kept-bytes", 2 * MIB,
+                    *(["--replace-after", self.replace_after] if self.replace_after else [])]
         return [self.programs.embedded_node, json.dumps({
-            "cluster": "suite", "name": self.name, "directory": self.directory, "database": database,
+            "cluster": "suite", "name": self.name, "directory": self.directory,
             "bind": self.address, "replication_port": self.replication_port, "seeds": self.seeds,
             "expect": self.expect, "replace_after": self.replace_after,
             "socket": self.socket, "data_socket": self.data_socket}, default=str)]
 
     def client(self):
+        if self.configuration.state_machine == "disk":
+            return RocksdbClient(self.client_address)
         return Connection(self.data_socket, timeout=7)
 
     def back_up_directory(self, path):
         if self.configuration.state_machine == "disk":  # only its program can read it
-            run(*self.command_line(), path)
+            run(*self.command_line(), "--back-up-to", path)
         else:
             run(self.program, "backup", path, "--dir", self.directory, "--yes")
 
@@ -87,7 +96,7 @@ class Host(Agent):
         (self.disk / "foreign").unlink()
 
     def damage_disk(self):
-        """Inverts a sector in the middle of each large file of the node. SQLite has no checksums, and is spared."""
+        """Inverts a sector in the middle of each large file in the node's directory."""
         damaged = 0
         for path in filter(os.path.isfile, self.directory.rglob("*")):
             data = path.read_bytes().rstrip(b"\0")

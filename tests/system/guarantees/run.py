@@ -39,6 +39,7 @@ def parse_arguments():
     given = parser.parse_args()
     given.artillery = given.artillery or given.build / "tools/artillery/artillery"
     given.embedded_node = given.build / "tests/system/guarantees/embedded_node"
+    given.example_rocksdb = given.build / "examples/example_rocksdb"
     given.preloaded_disk = given.build.absolute() / "tests/system/endurance/libpreloaded_disk.so"
     return given
 

@@ -5,7 +5,11 @@ if(NOT ARTILLERY_EXAMPLES OR NOT artillery_has_sqlite OR NOT TARGET artillery_ad
   return()
 endif()
 
-artillery_test(sqlite_example_tests SOURCES machine_test.cpp LINKS admin node artillery::sqlite WAITS)
+artillery_test(database_example_tests SOURCES machine_test.cpp LINKS admin node artillery::sqlite WAITS)
+if(artillery_has_Rocksdb)  # one program serves both examples
+  target_sources(database_example_tests PRIVATE ../rocksdb/engine_test.cpp)
+  target_link_libraries(database_example_tests PRIVATE example_rocksdb_engine)
+endif()
 
 find_program(ARTILLERY_PYTHON python3 HINTS /usr/bin)
 if(ARTILLERY_PYTHON)
