@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <system_error>
@@ -11,8 +12,18 @@
 
 namespace artillery::detail {
 
+struct file_facts {
+  enum class kind : std::uint8_t { missing, file, folder, other };
+
+  kind what = kind::missing;
+  std::uint64_t size = 0;
+  bool is_linked = false;   ///< it has another hard link
+  std::uint64_t stamp = 0;  ///< changes when the file is written
+};
+
 /// The files of a directory, real (`net/file/`) or simulated. The calls block until the disk has finished. A change
-/// that fails may still take effect, as a whole or in part.
+/// that fails may still take effect, as a whole or in part. A name may be a path into a subfolder. Such a name is
+/// durable only after `make_durable` of each folder on that path.
 ///
 /// Thread safety: several threads may call a real one, but none may change a file that another one uses.
 class directory {
@@ -37,7 +48,20 @@ public:
   [[nodiscard]] virtual std::error_code rename(const std::string& from, const std::string& to) = 0;
   /// Accepts a missing file.
   [[nodiscard]] virtual std::error_code remove_durably(const std::string& name) = 0;
-  /// Returns the file's path, for messages.
+  /// Does not follow a symbolic link. Accepts a missing file.
+  [[nodiscard]] virtual std::error_code examine(const std::string& name, file_facts& into) = 0;
+  /// Lists the names in a subfolder, without its path.
+  [[nodiscard]] virtual std::error_code list_folder(const std::string& name, std::vector<std::string>& into) = 0;
+  /// Accepts an existing name.
+  [[nodiscard]] virtual std::error_code make_folder(const std::string& name) = 0;
+  /// Removes the name of a file or an empty folder, without a sync.
+  [[nodiscard]] virtual std::error_code unlink(const std::string& name) = 0;
+  /// Starts to write the bytes before `end` to the disk, and waits for all but the last `pending_max` of them. That
+  /// keeps a later sync short, but makes nothing durable.
+  [[nodiscard]] virtual std::error_code write_back(const std::string& name, std::uint64_t end, std::uint64_t pending_max) = 0;
+  /// Returns the bytes that are free on the disk, if the system reports them. A quota may allow fewer.
+  [[nodiscard]] virtual std::optional<std::uint64_t> free_space() = 0;
+  /// Returns the file's path, for messages. Other code can open a path within a subfolder.
   [[nodiscard]] virtual std::string path_of(const std::string& name) const = 0;
 
 protected:

@@ -61,8 +61,6 @@ public:
   /// Creates a file as `create` does, but `write`, `cut` and `sync` refer to the same file as before.
   [[nodiscard]] virtual std::error_code create_beside(const std::string& name, std::span<const bytes> contents) = 0;
 
-  /// Returns the bytes that are free on the disk, if the system reports them. A quota may allow fewer.
-  [[nodiscard]] virtual std::optional<std::uint64_t> free_space() = 0;
   /// Sets the size of a file that only occupies space. It is not synced. After an error, it has its former size.
   [[nodiscard]] virtual std::error_code reserve(std::uint64_t size) = 0;
   /// Returns the space that this file occupies.

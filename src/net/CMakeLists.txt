@@ -4,7 +4,7 @@ artillery_library(net
     serial_worker.cpp shortage.cpp strand.cpp task.cpp
     datagram/datagram_gate.cpp datagram/datagram_socket.cpp
     file/linux_directory.cpp file/linux_durable_file.cpp file/linux_file.cpp file/linux_locked_directory.cpp
-    file/linux_file_reuse.cpp file/linux_log_files.cpp file/linux_temporary_directory.cpp
+    file/linux_file_reuse.cpp file/linux_log_files.cpp file/linux_temporary_directory.cpp file/linux_temporary_folder.cpp
     host/dns_answer.cpp host/host_lookup.cpp host/interfaces.cpp host/link_scopes.cpp host/linux_interface_watch.cpp
     host/linux_interfaces.cpp host/linux_neighbours.cpp host/linux_port_holders.cpp host/linux_socket_calls.cpp
     host/linux_forks.cpp host/socket_address.cpp

@@ -8,7 +8,8 @@
 namespace artillery::net {
 
 /// Runs jobs that may block on another thread, one at a time and in order. Each job is destroyed before the next one
-/// begins. Jobs must not throw. An owner uses either `start` or `drain_detached`. Thread safety: one call at a time.
+/// begins. Jobs must not throw. An owner uses either `start` or `drain_detached`. Thread safety: one call at a time,
+/// but any thread may call `add`.
 class serial_worker {
 public:
   serial_worker();

@@ -23,6 +23,8 @@ artillery_library(replication
     machines/disk_worker.cpp machines/file_format.cpp machines/journal.cpp machines/journal_segment.cpp
     machines/machine_worker.cpp machines/snapshot_file.cpp machines/state_machine.cpp
     machines/files.cpp machines/io/check_state_machine.cpp
+    machines/file_tree.cpp machines/piece_worker.cpp machines/snapshot_check.cpp machines/snapshot_list.cpp
+    machines/snapshot_output.cpp machines/snapshot_receiver.cpp machines/snapshot_source.cpp
     machines/io/stored_files.cpp machines/io/user_files.cpp
     machines/io/checked_machine.cpp machines/io/sample_snapshot.cpp
     model/appends.cpp model/change_history.cpp model/command_run.cpp model/deadline_queue.cpp model/draft.cpp
@@ -70,10 +72,10 @@ artillery_library(replication
 set_source_files_properties(store/memory_store.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 artillery_optional_parts(replication
   PARTS
-    "^machines/(disk_worker|journal[.]|journal_patch|journal_segment)"  # the files of a replicated log, which backups need, too
+    "^machines/(disk_worker|journal[.]|journal_patch|journal_segment|file_tree|piece_worker|snapshot_(receiver|source))"  # the files of a replicated log, which backups need, too
     "^(interface/io/backups|machines/io/stored_files|storage/io/(backup_reader|backup_restore|record_spool|stored_log))"
     "^machines/"
     "^(client/io/(download|lock|session|upload|watch)|model/(lock_|session_keeper))"
     "^store/check_"
   # Every replica passes on the entries of a log, and makes backups.
-  EXCEPT "^machines/(file_format|files|io/log_port|log_backup|snapshot_file)")
+  EXCEPT "^machines/(file_format|files|io/log_port|log_backup|snapshot_(check|file|list))")

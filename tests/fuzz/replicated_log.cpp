@@ -1,4 +1,5 @@
 // The decoders of a replicated log. Each input goes to all of them.
+#include <algorithm>
 #include <cstdint>
 #include <string>
 
@@ -8,6 +9,7 @@
 #include "fuzz/targets.hpp"
 #include "replication/machines/disk_worker.hpp"
 #include "replication/machines/peer_message.hpp"
+#include "replication/machines/snapshot_output.hpp"
 #include "sim/protocols/simulated_files.hpp"
 
 namespace fuzz {
@@ -28,11 +30,38 @@ void open_log_file(const std::string& name, bytes_view data) {
   check((batches.empty() ? first - 1 : batches.back().last.index) == opened.stored.last.index,
         "all entries after the damage that opening has found can be read");
   check(worker.run(machines::disk::open{}).stored.last == opened.stored.last, "a second start finds the same entries");
-  if (!opened.stored.snapshot) return;
+  if (!opened.stored.snapshot || opened.stored.snapshot->has_files) return;
   const auto sent = worker.run(machines::disk::read_piece{0, data.size()});
   const auto received =
       worker.run(machines::disk::write_piece{*opened.stored.snapshot, 0, artillery::bytes::copy(data)});
   check(sent.error == received.error, "sender and receiver agree whether a snapshot is damaged");
+}
+
+/// The input is a snapshot with a folder. The checksum of its list is made to fit.
+void receive_folder(bytes_view data) {
+  artillery::detail::reader in{data};
+  static_cast<void>(in.take_raw(machines::file_header_size));
+  const bytes_view list = in.failed() ? data : data.first(std::min<std::size_t>(in.take<std::uint32_t>(), data.size()));
+  const machines::snapshot_info of{{7, 1, 3}, data.size(), artillery::detail::crc32c(list), true};
+  artillery::sim::simulated_files folder;
+  machines::disk_worker worker{folder, {}};
+  static_cast<void>(worker.run(machines::disk::open{}));
+  if (worker.run(machines::disk::write_piece{of, 0, artillery::bytes::copy(data)}).error)
+    return check(folder.names().empty(), "a refused snapshot leaves no file");
+  for (const std::string& name : folder.names())
+    check((name + '/').find("/../") == std::string::npos, "no name leaves the folder");
+  static_cast<void>(worker.run(machines::disk::accept_received{}));
+  check(worker.run(machines::disk::read_piece{0, data.size()}).piece.text() == artillery::as_text(data), "a folder is sent as it was received");
+}
+
+input folder_example() {
+  artillery::sim::simulated_files folder;
+  machines::snapshot_output out{folder, {7, 1, 3}};
+  for (const char* each : {"", "/ab"}) folder.make_folder(out.folder() + each);
+  folder.append(out.folder() + "/ab/cd", artillery::as_bytes("table"));
+  folder.append(out.folder() + "/e", {});
+  out.finish();
+  return copy_of(machines::snapshot_source{folder, machines::find_snapshot(folder, machines::snapshot_names::writing).value()}.read(0, 1000));
 }
 
 input journal_with(const machines::batch& only) {
@@ -55,6 +84,7 @@ void run_log_batch(bytes_view data) {
 
 void run_replicated_log(bytes_view data) {
   run_log_batch(data);
+  receive_folder(data);
   const std::string id = machines::history_id::from_text(artillery::as_text(data)).text();
   check(machines::history_id::from_text(id).text() == id, "a history id is read as it was written");
   open_log_file(machines::journal_segment{}.name(), data);
@@ -72,7 +102,7 @@ std::vector<input> replicated_log_examples() {
   out.write(artillery::as_bytes("state"));
   out.finish();
   const artillery::bytes file = machines::read_file_part(folder, machines::snapshot_names::writing, 0, 1000);
-  std::vector<input> all{copy_of(first.encoded.slice(4)), journal_with(first), copy_of(file)};
+  std::vector<input> all{copy_of(first.encoded.slice(4)), journal_with(first), copy_of(file), folder_example()};
   using message_kind = machines::peer_message::kind;
   machines::peer_message message{
       .index = 1, .snapshot = {first.last, file.size(), 1}, .piece = file, .batches = {first}};

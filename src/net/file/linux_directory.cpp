@@ -2,6 +2,7 @@
 
 #include <dirent.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #include <cstdio>
 #include <string_view>
@@ -13,10 +14,14 @@
 namespace artillery::net {
 
 std::error_code linux_directory::list_names(std::vector<std::string>& into) {
+  return list_folder(".", into);
+}
+
+std::error_code linux_directory::list_folder(const std::string& name, std::vector<std::string>& into) {
   into.clear();
   if (const auto error = create_directory()) return error;
   ARTILLERY_FAIL_POINT("directory.list", return last_file_error());
-  const int handle = open(".", O_RDONLY | O_DIRECTORY);  // has a position of its own
+  const int handle = open(name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);  // has a position of its own
   if (handle < 0) return last_file_error();
   const std::unique_ptr<DIR, int (*)(DIR*)> entries{::fdopendir(handle), ::closedir};
   if (entries == nullptr) {
@@ -24,7 +29,7 @@ std::error_code linux_directory::list_names(std::vector<std::string>& into) {
     return last_file_error();
   }
   for (errno = 0; const dirent* const entry = ::readdir(entries.get()); errno = 0) {
-    if (const std::string_view name = entry->d_name; name != "." && name != "..") into.emplace_back(name);
+    if (const std::string_view found = entry->d_name; found != "." && found != "..") into.emplace_back(found);
   }
   return errno == 0 ? std::error_code{} : last_file_error();
 }
@@ -93,6 +98,53 @@ std::error_code linux_directory::remove_durably(const std::string& name) {
   else if (errno != ENOENT)
     return last_file_error();
   return sync_names();
+}
+
+std::error_code linux_directory::examine(const std::string& name, artillery::detail::file_facts& into) {
+  using kind = artillery::detail::file_facts::kind;
+  into = {};
+  struct stat about{};
+  if (::fstatat(handle_, relative(name).c_str(), &about, AT_SYMLINK_NOFOLLOW) != 0)
+    return errno == ENOENT || errno == ENOTDIR ? std::error_code{} : last_file_error();
+  into.what = S_ISDIR(about.st_mode) ? kind::folder : kind::other;
+  if (!S_ISREG(about.st_mode)) return {};
+  const std::uint64_t written_at = static_cast<std::uint64_t>(about.st_mtim.tv_sec) * 1'000'000'000U + static_cast<std::uint64_t>(about.st_mtim.tv_nsec);
+  into = {kind::file, static_cast<std::uint64_t>(about.st_size), about.st_nlink > 1, written_at ^ about.st_ino};
+  return {};
+}
+
+std::error_code linux_directory::make_folder(const std::string& name) {
+  if (const auto error = create_directory()) return error;
+  ARTILLERY_FAIL_POINT("directory.write", return last_file_error());
+  if (::mkdirat(handle_, relative(name).c_str(), 0700) != 0 && errno != EEXIST) return last_file_error();
+  ++name_changes_;
+  return {};
+}
+
+std::error_code linux_directory::unlink(const std::string& name) {
+  ARTILLERY_FAIL_POINT("directory.remove", return last_file_error());
+  const std::string path = relative(name);
+  if (::unlinkat(handle_, path.c_str(), 0) == 0) return {};
+  return errno == EISDIR && ::unlinkat(handle_, path.c_str(), AT_REMOVEDIR) == 0 ? std::error_code{} : last_file_error();
+}
+
+std::error_code linux_directory::write_back(const std::string& name, std::uint64_t end, std::uint64_t pending_max) {
+  const open_file file{open(name, O_RDONLY)};
+  if (file.handle() < 0) return last_file_error();
+  const auto up_to = [&](std::uint64_t length, unsigned flags) {
+    return call_whole([&] { return ::sync_file_range(file.handle(), 0, static_cast<off_t>(length), flags); });
+  };
+  std::error_code error = up_to(end, SYNC_FILE_RANGE_WRITE);
+  if (!error && end > pending_max) error = up_to(end - pending_max, SYNC_FILE_RANGE_WAIT_BEFORE);
+  // Some sandboxes lack the call. Any other error counts, since a later sync may not report it again.
+  const bool is_unavailable = error == std::errc::function_not_supported || error == std::errc::operation_not_permitted;
+  return is_unavailable ? std::error_code{} : error;
+}
+
+std::optional<std::uint64_t> linux_directory::free_space() {
+  struct statvfs about{};
+  if (::statvfs(path_.c_str(), &about) != 0 || about.f_blocks == 0) return std::nullopt;
+  return std::uint64_t{about.f_bavail} * about.f_frsize;
 }
 
 int linux_directory::open(const std::string& name, int flags) const {

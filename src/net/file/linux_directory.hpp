@@ -28,6 +28,12 @@ public:
   std::error_code make_durable(const std::string& name) override;
   std::error_code rename(const std::string& from, const std::string& to) override;
   std::error_code remove_durably(const std::string& name) override;
+  std::error_code examine(const std::string& name, artillery::detail::file_facts& into) override;
+  std::error_code list_folder(const std::string& name, std::vector<std::string>& into) override;
+  std::error_code make_folder(const std::string& name) override;
+  std::error_code unlink(const std::string& name) override;
+  std::error_code write_back(const std::string& name, std::uint64_t end, std::uint64_t pending_max) override;
+  std::optional<std::uint64_t> free_space() override;
   [[nodiscard]] std::string path_of(const std::string& name) const override { return path_ + '/' + name; }
 
 private:
@@ -47,7 +53,7 @@ private:
 };
 
 /// Returns files that are never synced, and end with the object or the process. All share one unnamed file in `parent`.
-/// If that is empty, it is $TMPDIR, or else /var/tmp or /tmp.
+/// If that is empty, it is $TMPDIR, or else /var/tmp or /tmp. Subfolders are in a `temporary_folder` there.
 [[nodiscard]] std::unique_ptr<artillery::detail::directory> temporary_directory(std::string parent);
 
 }  // namespace artillery::net

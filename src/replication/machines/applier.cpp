@@ -61,7 +61,7 @@ void applier::begin_next(local_log& log, const digest_demand& demand, const log_
   }
   if (!takes_calls()) return;
   // The machine has loaded the snapshot, or has passed it.
-  if (log.stored().must_load && log.is_settled()) log.change(disk::mark_loaded{});
+  if (log.stored().must_load && log.is_settled()) log.change(disk::mark_loaded{true, std::exchange(linked_bytes_, 0)});
   if (is_retrying()) return continue_retry(log, step);
   if (wants_digest(log, demand, step)) return begin_digest(step);
   apply_next(log, demand.applies_to, step);
@@ -72,7 +72,7 @@ void applier::load(const local_log& log, const log_step& step) {
   phase_ = phase::loading;
   is_state_known_ = true;
   ready_.clear();
-  run({.what = machine_job::kind::load_snapshot, .at = log.stored().snapshot.value().at}, step);
+  run({.what = machine_job::kind::load_snapshot, .at = log.stored().snapshot.value().at, .verified_stamp = log.stored().verified_stamp}, step);
 }
 
 void applier::retry(local_log& log, const log_step& step) {
@@ -281,6 +281,7 @@ void applier::note_state(const machine_result& result) {
   if ((phase_ == phase::starting || result.has_recovered) && result.history)
     epoch_ = result.history->position_at(result.last_applied).epoch;
   history_ = result.history;
+  linked_bytes_ = result.linked_bytes;
   is_state_known_ = true;
   phase_ = phase::working;
   applied_ = result.last_applied;

@@ -150,6 +150,7 @@ private:
   duration pause_{};
   time_point returns_at_ = time_point::min();
   std::uint64_t snapshots_written_ = 0;
+  std::uint64_t linked_bytes_ = 0;  // of the snapshot that was just loaded
   std::uint64_t snapshots_loaded_ = 0;
 };
 

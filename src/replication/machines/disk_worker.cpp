@@ -34,6 +34,17 @@ constexpr note_file reached_file{"reached", "artillery epoch\n"};
 }  // namespace
 
 disk_result disk_worker::run(const disk_job& job) {
+  if (piece_worker::takes(job)) {
+    piece_task task = begin(job);
+    pieces_.run(task);
+    return finish(std::move(task));
+  }
+  disk_result result = run_short(job);
+  pieces_.remove(take_obsolete());
+  return result;
+}
+
+disk_result disk_worker::run_short(const disk_job& job) {
   disk_result result;
   const auto* const reading = std::get_if<disk::read>(&job);
   const bool reads_hole = reading != nullptr && any_holds(journal_.holes(), reading->from);
@@ -54,18 +65,49 @@ disk_result disk_worker::run(const disk_job& job) {
     if (is_open_ && is_unsettled_) settle_names();
   } catch (const std::exception&) {  // the next job tries again, and reports it
   }
-  if (is_open_)
-    result.stored = {journal_.first(), journal_.last(),  journal_.synced(), journal_.size(), snapshot_,
-                     must_load_,       journal_.holes(), outvoted_at_,      initial_,        reached_};
-  result.stored.adopting = adopting_;
-  result.stored.has_adopted = has_adopted_;
+  result.stored = stored();
   return result;
+}
+
+piece_task disk_worker::begin(disk_job job) {
+  piece_task task{std::move(job)};
+  task.result = run_short(task.job);
+  if (snapshot_) task.stored = {*snapshot_, snapshot_->has_files ? root_ : snapshot_name(must_load_)};
+  task.version = version_;
+  return task;
+}
+
+disk_result disk_worker::finish(piece_task task) {
+  if (std::holds_alternative<disk::read_piece>(task.job)) {
+    if (task.version != version_) {  // the snapshot was renamed or replaced during the read
+      task = begin(std::move(task.job));
+      piece_worker{folder_}.run(task);
+    }
+    if (task.result.error == errc::damaged_data) snapshot_.reset();
+  }
+  if (task.received) {
+    is_accepted_ = is_accepted_ && task.result.error && task.received->partial == received_.partial;
+    received_ = *std::move(task.received);
+  }
+  task.result.stored = stored();
+  return std::move(task.result);
+}
+
+stored_state disk_worker::stored() const {
+  if (!is_open_) return {};
+  stored_state now{journal_.first(), journal_.last(), journal_.synced(), journal_.size(), snapshot_, must_load_, journal_.holes(), outvoted_at_, initial_, reached_};
+  if (!is_accepted_) now.partial = received_.partial;
+  now.linked_bytes = linked_bytes_;
+  now.verified_stamp = verified_stamp_;
+  now.adopting = adopting_;
+  now.has_adopted = has_adopted_;
+  return now;
 }
 
 void disk_worker::perform(const disk::open& /*job*/, disk_result& result) {
   // A newer format is refused before anything changes.
   for (const bool must_load : {false, true}) static_cast<void>(read_snapshot_info(folder_, snapshot_name(must_load)));
-  const std::optional<snapshot_info> accepted = read_snapshot_info(folder_, snapshot_names::accepted);
+  const std::optional<stored_snapshot> accepted = find_snapshot(folder_, snapshot_names::accepted);
   const auto verdict = read_header_if_intact(folder_, verdict_file.name, verdict_file.magic);
   outvoted_at_ =
       has_file(folder_, verdict_file.name) ? verdict.value_or(position{.index = 1}).index : 0;  // also if it is empty
@@ -87,10 +129,37 @@ void disk_worker::perform(const disk::open& /*job*/, disk_result& result) {
   else
     report_damage(snapshot_names::accepted);
   settle_names();
-  folder_.remove(snapshot_names::receiving);
-  received_.reset();
+  received_ = pieces_.open();
+  is_accepted_ = false;
+  find_obsolete();
   if (!snapshot_) report_damage(snapshot_name(must_load_));
   is_open_ = true;
+}
+
+/// If the snapshot's file is damaged, any folder may be the only copy of the state.
+void disk_worker::find_obsolete() {
+  obsolete_.clear();
+  doubtful_ = folder_.names();
+  std::erase_if(doubtful_, [this](const std::string& each) { return !is_root(each) || each == root_ || each == received_.root; });
+  if (snapshot_ || folder_.examine(snapshot_name(must_load_)).size == 0) doubtful_.swap(obsolete_);
+}
+
+void disk_worker::unsettle() noexcept {
+  is_unsettled_ =  true;
+  ++version_;
+}
+
+/// Call this once the change is durable: the former snapshot's folder is then deleted.
+void disk_worker::set_snapshot(const std::optional<stored_snapshot>& next) {
+  const std::string former = std::exchange(root_, next && next->info.has_files ? next->root : "");
+  if (!former.empty()) doubtful_.push_back(former);
+  for (std::string& each : std::exchange(doubtful_, {})) {
+    if (each != root_) obsolete_.push_back(std::move(each));
+  }
+  snapshot_ = next ? std::optional{next->info} : std::nullopt;
+  linked_bytes_ = next ? next->linked_bytes : 0;
+  verified_stamp_.reset();
+  ++version_;
 }
 
 /// Takes the state from the files. An unfinished `accept_received` is undone: at the next start, it would reset a
@@ -102,9 +171,9 @@ void disk_worker::settle_names() {
     folder_.rename(snapshot_names::accepted, is_needed ? snapshot_names::unloaded : snapshot_names::receiving);
   }
   const bool must_load = has_file(folder_, snapshot_names::unloaded);
-  const std::optional<snapshot_info> found = read_snapshot_info(folder_, snapshot_name(must_load));
+  const std::optional<stored_snapshot> found = find_snapshot(folder_, snapshot_name(must_load));
   if (found || must_load) folder_.sync(snapshot_name(must_load));
-  snapshot_ = found;
+  found ? set_snapshot(found) : snapshot_.reset();
   must_load_ = must_load;
   if (must_load) folder_.remove(snapshot_names::loaded);
   is_unsettled_ = false;
@@ -162,114 +231,76 @@ void disk_worker::perform(const disk::reset& job, disk_result& /*result*/) {
   journal_.reset(job.at);
 }
 
-/// Checks the file while it is read in order. Otherwise this node would offer a damaged snapshot again and again.
-void disk_worker::perform(const disk::read_piece& job, disk_result& result) {
-  if (!snapshot_ || job.offset >= snapshot_->size) return;
-  const std::string name = snapshot_name(must_load_);
-  const auto count = static_cast<std::size_t>(std::min<std::uint64_t>(job.bytes_max, snapshot_->size - job.offset));
-  try {
-    result.piece = read_snapshot_part(folder_, name, job.offset, count);
-    if (sent_.of != *snapshot_ || sent_.is_complete()) sent_ = {*snapshot_};
-    if (sent_.offset < job.offset || sent_.offset >= job.offset + count) return;
-    sent_.add(result.piece.slice(static_cast<std::size_t>(sent_.offset - job.offset)));
-    if (sent_.is_complete() && (!sent_.has_passed() || read_snapshot_info(folder_, name) != snapshot_))
-      throw damaged_snapshot(folder_, name);
-  } catch (const job_failure&) {
-    snapshot_.reset();
-    sent_ = {};
-    throw;
-  }
-}
-
-void disk_worker::perform(const disk::write_piece& job, disk_result& /*result*/) {
-  try {
-    receive(job);
-  } catch (...) {
-    received_.reset();
-    discard_snapshot(folder_, snapshot_names::receiving);
-    throw;
-  }
-}
-
-void disk_worker::receive(const disk::write_piece& piece) {
-  const std::string name = snapshot_names::receiving;
-  if (piece.offset == 0) {
-    folder_.remove(name);
-    received_ = snapshot_check{piece.of};
-  }
-  if (!received_ || received_->of != piece.of || received_->offset != piece.offset) {
-    throw job_failure{errc::invalid_argument, "the piece at byte " + std::to_string(piece.offset) +
-                                                  " does not continue " + folder_.path_of(name) +
-                                                  ". The snapshot is fetched again"};
-  }
-  folder_.append(name, piece.data);
-  received_->add(piece.data);
-  const bool is_last = received_->is_complete();
-  if (is_last && (read_snapshot_info(folder_, name) != piece.of || !received_->has_passed())) {
-    throw job_failure{errc::damaged_data, "the received snapshot " + folder_.path_of(name) +
-                                              " is damaged, and is fetched again. Check the disk of its sender"};
-  }
-  if (is_last || piece.offset / unsynced_bytes_max != received_->offset / unsynced_bytes_max) folder_.sync(name);
-}
-
 void disk_worker::perform(const disk::accept_received& /*job*/, disk_result& result) {
-  if (!received_ || !received_->has_passed() || !has_file(folder_, snapshot_names::receiving)) {
-    const bool is_done = received_ && snapshot_ == received_->of;
-    if (!is_done) result.problem = damaged_snapshot(folder_, snapshot_names::receiving).what();
-    return;
+  const auto& partial = received_.partial;
+  const bool is_whole = partial && partial->offset == partial->of.size;
+  if (is_whole && has_file(folder_, snapshot_names::receiving)) {
+    journal_.append({}, true);  // if it reaches the snapshot, it must do so after a power cut, too
+    unsettle();
+    folder_.rename(snapshot_names::receiving, snapshot_names::accepted);
+    finish_accepting({partial->of, received_.root});
+    verified_stamp_ = received_.stamp;
+  } else if (!is_whole || snapshot_ != partial->of) {
+    result.problem = damaged_snapshot(folder_, snapshot_names::receiving).what();
   }
-  journal_.append({}, true);  // if it reaches the snapshot, it must do so after a power cut, too
-  is_unsettled_ = true;
-  folder_.rename(snapshot_names::receiving, snapshot_names::accepted);
-  finish_accepting(received_->of);
+  is_accepted_ = is_whole;
+  if (is_whole) folder_.remove(snapshot_names::progress);
 }
 
-void disk_worker::finish_accepting(const snapshot_info& accepted) {
-  if (accepted.at.index + 1 < journal_.first() || accepted.at.index > journal_.last().index)
-    journal_.reset(accepted.at);
+void disk_worker::finish_accepting(const stored_snapshot& accepted) {
+  const position& at = accepted.info.at;
+  if (at.index + 1 < journal_.first() || at.index > journal_.last().index) journal_.reset(at);
   folder_.rename(snapshot_names::accepted, snapshot_names::unloaded);
-  snapshot_ = accepted;
+  set_snapshot(accepted);
   must_load_ = true;
   folder_.remove(snapshot_names::loaded);
 }
 
 void disk_worker::perform(const disk::mark_loaded& job, disk_result& /*result*/) {
   if (must_load_ != job.is_loaded || (!job.is_loaded && !snapshot_)) return;
-  is_unsettled_ = true;
+  unsettle();
   if (snapshot_)
     folder_.rename(snapshot_name(must_load_), snapshot_name(!must_load_));
   else
     folder_.remove(snapshot_names::unloaded);
   must_load_ = !must_load_;
+  verified_stamp_.reset();
+  if (!snapshot_) set_snapshot(std::nullopt);
+  if (snapshot_ && job.is_loaded) linked_bytes_ = std::min(job.linked_bytes, snapshot_->size);
 }
 
 void disk_worker::perform(const disk::accept_written& /*job*/, disk_result& result) {
   const bool is_done = written_ && written_ == snapshot_ && !has_file(folder_, snapshot_names::writing);
   if (!is_done) {
-    written_ = read_snapshot_info(folder_, snapshot_names::writing);
-    if (!written_) {
+    const std::optional<stored_snapshot> found = find_snapshot(folder_, snapshot_names::writing);
+    written_ = found ? std::optional{found->info} : std::nullopt;
+    if (!found) {
       result.problem = damaged_snapshot(folder_, snapshot_names::writing).what();
       return folder_.remove(snapshot_names::writing);
     }
-    if (journal_.synced() < written_->at.index) journal_.append({}, true);
-    is_unsettled_ = true;
+    if (journal_.synced() < found->info.at.index) journal_.append({}, true);
+    unsettle();
     folder_.rename(snapshot_names::writing, snapshot_name(must_load_));
-    snapshot_ = written_;
+    set_snapshot(found);
   }
   written_.reset();
 }
 
 void disk_worker::perform(const disk::erase_snapshot& /*job*/, disk_result& /*result*/) {
-  is_unsettled_ = true;
+  unsettle();
   if (must_load_) {
     // L6: the name stays, since the machine may still hold a part of the snapshot.
     folder_.append(snapshot_names::unloaded, {});
     folder_.truncate(snapshot_names::unloaded, 0);
     folder_.sync(snapshot_names::unloaded);
+  } else if (folder_.examine(snapshot_names::loaded).size > unsynced_bytes_max) {
+    std::string name = new_root(folder_, root_prefixes::erased, 0);
+    folder_.rename(snapshot_names::loaded, name);
+    obsolete_.push_back(std::move(name));
   } else {
     folder_.remove(snapshot_names::loaded);
   }
-  snapshot_.reset();
+  set_snapshot(std::nullopt);
 }
 
 }  // namespace artillery::replication::machines

@@ -1,11 +1,15 @@
 #pragma once
 
 #include <optional>
+#include <string>
+#include <utility>
+#include <vector>
 
 #include "artillery/replication/log_types.hpp"
 #include "replication/machines/files.hpp"
 #include "replication/machines/jobs.hpp"
 #include "replication/machines/journal.hpp"
+#include "replication/machines/piece_worker.hpp"
 #include "replication/machines/snapshot_file.hpp"
 
 namespace artillery::replication::machines {
@@ -18,14 +22,25 @@ public:
   /// Blocks. All errors are in the result.
   [[nodiscard]] disk_result run(const disk_job& job);
 
+  // The steps of `run`, for a caller that gives `pieces` another thread.
+  /// Does a job that `pieces` does not take. Pass `take_obsolete` to `piece_worker::remove` afterwards.
+  [[nodiscard]] disk_result run_short(const disk_job& job);
+  [[nodiscard]] std::vector<std::string> take_obsolete() noexcept { return std::exchange(obsolete_, {}); }
+  [[nodiscard]] piece_task begin(disk_job job);
+  [[nodiscard]] piece_worker& pieces() noexcept { return pieces_; }
+  [[nodiscard]] disk_result finish(piece_task task);
+
 private:
   void perform(const disk::open& job, disk_result& result);
   void perform(const disk::append& job, disk_result& result);
   void perform(const disk::read& job, disk_result& result);
   void perform(const disk::trim& job, disk_result& result);
   void perform(const disk::reset& job, disk_result& result);
-  void perform(const disk::read_piece& job, disk_result& result);
-  void perform(const disk::write_piece& job, disk_result& result);
+  // `run_short` only prepares the files for these.
+  static void perform(const disk::read_piece& /*job*/, disk_result& /*result*/) {}
+  static void perform(const disk::write_piece& /*job*/, disk_result& /*result*/) {}
+  static void perform(const disk::erase_partial& /*job*/, disk_result& /*result*/) {}
+
   void perform(const disk::accept_received& job, disk_result& result);
   void perform(const disk::mark_loaded& job, disk_result& result);
   void perform(const disk::accept_written& job, disk_result& result);
@@ -37,8 +52,11 @@ private:
   void perform(const disk::set_verdict& job, disk_result& result);
   void perform(const disk::set_reached& job, disk_result& result);
 
-  void receive(const disk::write_piece& piece);
-  void finish_accepting(const snapshot_info& accepted);
+  [[nodiscard]] stored_state stored() const;
+  void find_obsolete();
+  void unsettle() noexcept;
+  void set_snapshot(const std::optional<stored_snapshot>& next);
+  void finish_accepting(const stored_snapshot& accepted);
   void settle_names();
 
   files& folder_;
@@ -53,8 +71,15 @@ private:
   bool must_load_ = false;
   bool is_unsettled_ = false;             // an error has interrupted a change of the snapshots' names
   std::optional<snapshot_info> written_;  // while `accept_written` has not succeeded
-  std::optional<snapshot_check> received_;
-  snapshot_check sent_;
+  std::string root_;  // the folder of the snapshot, also of a damaged one
+  std::uint64_t linked_bytes_ = 0;
+  std::optional<std::uint64_t> verified_stamp_;
+  std::uint64_t version_ = 0;  // see `piece_task`
+  std::vector<std::string> obsolete_;
+  std::vector<std::string> doubtful_;  // folders that stay until the snapshot is replaced
+  snapshot_receiver::status received_;
+  bool is_accepted_ = false;  // `received_` has become the snapshot
+  piece_worker pieces_{folder_};
 };
 
 }  // namespace artillery::replication::machines

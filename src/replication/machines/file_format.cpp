@@ -58,7 +58,7 @@ std::vector<std::byte> encode_file_header(std::string_view magic, const position
   return header;
 }
 
-std::optional<position> read_file_header(files& folder, const std::string& name, std::string_view magic) {
+std::optional<position> read_file_header(files& folder, const std::string& name, std::string_view magic, std::uint16_t* found_format) {
   const bytes header = read_file_part(folder, name, 0, file_header_size);
   detail::reader in{header};
   static_cast<void>(in.take_raw(magic.size()));
@@ -66,7 +66,8 @@ std::optional<position> read_file_header(files& folder, const std::string& name,
   position at;
   for (std::uint64_t* field : {&at.log, &at.epoch, &at.index}) *field = in.take<std::uint64_t>();
   if (header.text() != as_text(encode_file_header(magic, at, format))) return std::nullopt;
-  if (format > file_format_newest) {
+  if (found_format != nullptr) *found_format = format;
+  if (format > (magic == snapshot_magic ? folder_format : file_format_newest)) {
     throw job_failure{errc::newer_format, folder.path_of(name) + " has the format " + std::to_string(format) +
                                               " of a newer version of artillery. Start that version, or a newer one"};
   }
@@ -86,8 +87,12 @@ bool has_file(files& folder, std::string_view name) {
 bytes read_file_part(files& folder, const std::string& name, std::uint64_t offset, std::size_t count) {
   if (count == 0) return {};
   bytes_buffer buffer{count};
-  const std::size_t filled = with_second_try([&] { return folder.read(name, offset, {buffer.data(), count}); });
+  const std::size_t filled = read_file_into(folder, name, offset, {buffer.data(), count});
   return std::move(buffer).freeze(filled);
+}
+
+std::size_t read_file_into(files& folder, const std::string& name, std::uint64_t offset, std::span<std::byte> into) {
+  return with_second_try([&] { return folder.read(name, offset, into); });
 }
 
 std::uint64_t read_file_size(files& folder, const std::string& name) {

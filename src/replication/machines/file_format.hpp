@@ -18,6 +18,8 @@
 namespace artillery::replication::machines {
 
 inline constexpr std::uint16_t file_format_newest = 1;
+/// Only a snapshot with a folder has this format.
+inline constexpr std::uint16_t folder_format = 2;
 inline constexpr std::size_t file_header_size = 46;
 inline constexpr std::string_view journal_magic = "artillery entry\n";
 inline constexpr std::string_view snapshot_magic = "artillery state\n";
@@ -53,14 +55,15 @@ template <class Read>
 
 [[nodiscard]] std::vector<std::byte> encode_file_header(std::string_view magic, const position& at,
                                                         std::uint16_t format = file_format_newest);
-/// Returns nothing if the header is damaged. Throws if it has a newer format.
-[[nodiscard]] std::optional<position> read_file_header(files& folder, const std::string& name, std::string_view magic);
+/// Returns nothing if the header is damaged. Throws if it has a newer format. Sets `found_format`, if given.
+[[nodiscard]] std::optional<position> read_file_header(files& folder, const std::string& name, std::string_view magic, std::uint16_t* found_format = nullptr);
 /// Likewise, but also returns nothing if the file is missing or unreadable.
 [[nodiscard]] std::optional<position> read_header_if_intact(files& folder, const std::string& name,
                                                             std::string_view magic);
 [[nodiscard]] bool has_file(files& folder, std::string_view name);
 /// Returns fewer bytes only at the end of the file.
 [[nodiscard]] bytes read_file_part(files& folder, const std::string& name, std::uint64_t offset, std::size_t count);
+[[nodiscard]] std::size_t read_file_into(files& folder, const std::string& name, std::uint64_t offset, std::span<std::byte> into);
 [[nodiscard]] std::uint64_t read_file_size(files& folder, const std::string& name);
 
 }  // namespace artillery::replication::machines

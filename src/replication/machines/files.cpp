@@ -49,6 +49,31 @@ void files::remove(const std::string& name) {
   if (!is_read_only_) check(folder_->remove_durably(name), "remove", name);
 }
 
+file_facts files::examine(const std::string& name) {
+  file_facts found;
+  check(folder_->examine(name, found), "examine", name);
+  return found;
+}
+
+std::vector<std::string> files::names_in(const std::string& name) {
+  std::vector<std::string> found;
+  check(folder_->list_folder(name, found), "open", name);
+  return found;
+}
+
+void files::make_folder(const std::string& name) {
+  check_writable();
+  check(folder_->make_folder(name), "create", name);
+}
+
+void files::unlink(const std::string& name) {
+  if (!is_read_only_) check(folder_->unlink(name), "remove", name);
+}
+
+void files::write_back(const std::string& name, std::uint64_t end) {
+  check(folder_->write_back(name, end, unsynced_bytes_max), "write", name);
+}
+
 void files::check(std::error_code error, const char* action, const std::string& name) const {
   if (error) throw_file_error(error, action, path_of(name));
 }

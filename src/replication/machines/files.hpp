@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <system_error>
@@ -12,6 +13,8 @@
 #include "base/directory.hpp"
 
 namespace artillery::replication::machines {
+
+using artillery::detail::file_facts;
 
 /// Throws `std::system_error` if there is an error.
 void throw_file_error(std::error_code error, const char* action, const std::string& path);
@@ -32,6 +35,13 @@ public:
   void sync(const std::string& name);
   void rename(const std::string& from, const std::string& to);
   void remove(const std::string& name);
+  [[nodiscard]] file_facts examine(const std::string& name);
+  [[nodiscard]] std::vector<std::string> names_in(const std::string& name);
+  void make_folder(const std::string& name);
+  void unlink(const std::string& name);
+  /// Leaves at most `unsynced_bytes_max` pending.
+  void write_back(const std::string& name, std::uint64_t end);
+  [[nodiscard]] std::optional<std::uint64_t> free_space() { return folder_->free_space(); }
   [[nodiscard]] std::string path_of(const std::string& name) const { return folder_->path_of(name); }
 
 private:

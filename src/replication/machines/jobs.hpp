@@ -128,6 +128,7 @@ struct accept_received {};
 /// Clears `must_load`, or sets it.
 struct mark_loaded {
   bool is_loaded = true;
+  std::uint64_t linked_bytes = 0;  ///< after the load
 };
 /// Makes the file that the machine has written the snapshot.
 struct accept_written {};
@@ -199,6 +200,7 @@ struct machine_result {
   std::optional<history_id> history{};  ///< nothing if the machine stores none
   bool has_recovered = false;
   bool is_system_error = false;  ///< the machine has thrown an error that a restart may end, such as a full disk
+  std::uint64_t linked_bytes = 0;  ///< of a loaded snapshot: see `stored_state`
 };
 
 }  // namespace artillery::replication::machines

@@ -16,6 +16,7 @@ constexpr std::size_t exported_at_once = std::size_t{1} << 20U;
 constexpr std::uint8_t backup_of_end = 0;
 constexpr std::uint8_t backup_of_snapshot = 1;
 constexpr std::uint8_t backup_of_batches = 2;
+constexpr std::uint8_t backup_of_folder = 3;
 
 }  // namespace
 
@@ -24,7 +25,7 @@ std::optional<std::vector<disk_job>> log_import::take(const bytes& group) {
   std::vector<disk_job> jobs;
   const auto kind = std::to_integer<std::uint8_t>(group.view().front());
   bool fits = false;
-  if (kind == backup_of_snapshot) fits = take_piece(group.slice(1), jobs);
+  if (kind == backup_of_snapshot || kind == backup_of_folder) fits = take_piece(group.slice(1), kind == backup_of_folder, jobs);
   if (kind == backup_of_batches) fits = take_batches(group.slice(1), jobs);
   if (kind == backup_of_end) {
     has_ended_ = true;
@@ -35,20 +36,21 @@ std::optional<std::vector<disk_job>> log_import::take(const bytes& group) {
   return jobs;
 }
 
-bool log_import::take_piece(const bytes& content, std::vector<disk_job>& jobs) {
+bool log_import::take_piece(const bytes& content, bool has_files, std::vector<disk_job>& jobs) {
   detail::reader in{content};
-  snapshot_info of;
+  snapshot_info of{.has_files = has_files};
   for (std::uint64_t* field : {&of.at.log, &of.at.epoch, &of.at.index, &of.size}) *field = in.take<std::uint64_t>();
   of.checksum = in.take<std::uint32_t>();
-  if (snapshot_.offset == 0) snapshot_ = {of};
-  if (in.failed() || in.left() == 0 || has_journal_ || of != snapshot_.of) return false;
-  jobs.emplace_back(disk::write_piece{of, snapshot_.offset, content.slice(content.size() - in.left())});
+  if (snapshot_.offset() == 0) snapshot_ = snapshot_check{of};
+  if (in.failed() || in.left() == 0 || has_journal_ || of != snapshot_.of()) return false;
+  jobs.emplace_back(disk::write_piece{of, snapshot_.offset(), content.slice(content.size() - in.left())});
   snapshot_.add(in.rest());
+  if (!snapshot_.fault().empty()) return false;
   end_ = of.at;
   if (!snapshot_.is_complete()) return true;
   jobs.emplace_back(disk::accept_received{});
   has_journal_ = true;
-  return snapshot_.has_passed();
+  return true;
 }
 
 bool log_import::take_batches(const bytes& content, std::vector<disk_job>& jobs) {
@@ -78,7 +80,8 @@ backup_group log_export::next_group(const disk_result& result) {
   detail::writer out{group};
   if (reads_snapshot()) {
     if (result.stored.snapshot != snapshot_) return refuse_backup("its snapshot was replaced meanwhile");
-    out.put(backup_of_snapshot).put(snapshot_.at.log).put(snapshot_.at.epoch).put(snapshot_.at.index);
+    out.put(snapshot_.has_files ? backup_of_folder : backup_of_snapshot);
+    out.put(snapshot_.at.log).put(snapshot_.at.epoch).put(snapshot_.at.index);
     out.put(snapshot_.size).put(snapshot_.checksum).put_raw(result.piece.view());
   } else if (checked_.missing() != 0) {
     if (result.batches.empty()) return refuse_backup("its files lack entry " + std::to_string(checked_.missing()));

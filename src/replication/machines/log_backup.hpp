@@ -9,7 +9,7 @@
 
 #include "replication/log_format/backup_groups.hpp"
 #include "replication/machines/jobs.hpp"
-#include "replication/machines/snapshot_file.hpp"
+#include "replication/machines/snapshot_check.hpp"
 
 // The groups of a backup that hold what lies before the window (docs/internals/storage-format.md, "A backup").
 
@@ -25,14 +25,16 @@ public:
   [[nodiscard]] std::optional<std::vector<disk_job>> take(const bytes& group);
 
   [[nodiscard]] bool has_ended() const noexcept { return has_ended_; }
-  [[nodiscard]] std::uint64_t snapshot_bytes() const noexcept { return snapshot_.offset; }
+  [[nodiscard]] std::uint64_t snapshot_bytes() const noexcept { return snapshot_.offset(); }
+  /// Returns what is wrong with the snapshot, or an empty text.
+  [[nodiscard]] const std::string& fault() const noexcept { return snapshot_.fault(); }
   /// Returns the next entry that is missing before the window; 0: none.
   [[nodiscard]] std::uint64_t missing() const noexcept {
     return end_.index + 1 < window_.bounds.first ? end_.index + 1 : 0;
   }
 
 private:
-  [[nodiscard]] bool take_piece(const bytes& content, std::vector<disk_job>& jobs);
+  [[nodiscard]] bool take_piece(const bytes& content, bool has_files, std::vector<disk_job>& jobs);
   [[nodiscard]] bool take_batches(const bytes& content, std::vector<disk_job>& jobs);
 
   backup_window window_;

@@ -11,7 +11,8 @@
 
 #include "artillery/error.hpp"
 #include "replication/machines/mutant.hpp"
-#include "replication/machines/snapshot_file.hpp"
+#include "replication/machines/snapshot_output.hpp"
+#include "replication/machines/snapshot_source.hpp"
 
 namespace artillery::replication::machines {
 
@@ -112,6 +113,11 @@ public:
   void report_progress() override {
     access_.attempt([] {});
   }
+  std::string folder() override {
+    std::string path;
+    access_.attempt([&] { path = file_.folder(); });
+    return path;
+  }
 
 private:
   snapshot_output& file_;
@@ -122,8 +128,15 @@ private:
 /// Throws before the last bytes if the checksum is wrong.
 class file_snapshot_reader final : public snapshot_reader {
 public:
-  file_snapshot_reader(files& folder, std::string name, const snapshot_info& info, snapshot_access& access)
-      : folder_{folder}, name_{std::move(name)}, check_{info}, access_{access} {}
+  file_snapshot_reader(files& folder, const stored_snapshot& stored, snapshot_access& access)
+      : folder_{folder}, name_{stored.root}, check_{stored.info}, access_{access} {
+    if (!stored.info.has_files) return;
+    path_ = folder.path_of(stored.root + part_names::folder);
+    name_ += part_names::stream;
+    const std::optional<snapshot_info> stream = read_snapshot_info(folder, name_);
+    if (!stream || stream->has_files) throw damaged_snapshot(folder, name_);
+    check_ = snapshot_check{*stream};
+  }
 
   std::size_t read(std::span<std::byte> into) override {
     std::size_t filled = 0;
@@ -142,24 +155,26 @@ public:
   void report_progress() override {
     access_.attempt([] {});
   }
+  std::string folder() override { return path_; }
   void check_rest() {
     while (!check_.is_complete()) access_.attempt([this] { fetch(); });
   }
 
 private:
   void fetch() {
-    const std::uint64_t offset = check_.offset;
-    const std::uint64_t left = check_.of.size - offset;
+    const std::uint64_t offset = check_.offset();
+    const std::uint64_t left = check_.of().size - offset;
     const bool is_last = left <= file_chunk_size + snapshot_trailer_size;
     chunk_ = read_snapshot_part(folder_, name_, offset, is_last ? static_cast<std::size_t>(left) : file_chunk_size);
     check_.add(chunk_);
-    if (is_last && !check_.has_passed()) throw damaged_snapshot(folder_, name_);
+    if (!check_.fault().empty()) throw damaged_snapshot(folder_, name_);
     unread_ = chunk_.view().subspan(offset == 0 ? file_header_size : 0);
     if (is_last) unread_ = unread_.first(unread_.size() - snapshot_trailer_size);
   }
 
   files& folder_;
   std::string name_;
+  std::string path_;
   snapshot_check check_;
   snapshot_access& access_;
   bytes chunk_;
@@ -190,7 +205,7 @@ machine_result machine_worker::run(const machine_job& job, const std::function<v
       case machine_job::kind::apply: apply(job, result); break;
       case machine_job::kind::digest: digest(result, resume_applying, report_progress); break;
       case machine_job::kind::store_history: store_history(job.history); break;
-      case machine_job::kind::load_snapshot: load_snapshot(result, report_progress); break;
+      case machine_job::kind::load_snapshot: load_snapshot(job, result, report_progress); break;
       case machine_job::kind::recover:
         result.has_recovered =
             call_machine("recover_after_exception", [this] { return machine_.recover_after_exception(); }) ||
@@ -257,40 +272,48 @@ void machine_worker::apply(const machine_job& job, machine_result& result) {
   result.last_applied = job.entries.back().index;
 }
 
-void machine_worker::load_snapshot(machine_result& result, const std::function<void()>& report_progress) {
+void machine_worker::load_snapshot(const machine_job& job, machine_result& result, const std::function<void()>& report_progress) {
   const std::string name = snapshot_name(has_file(folder_, snapshot_names::unloaded));
-  const std::optional<snapshot_info> info = read_snapshot_info(folder_, name);
-  if (!info) throw damaged_snapshot(folder_, name);
+  const std::optional<stored_snapshot> stored = find_snapshot(folder_, name);
+  if (!stored) throw damaged_snapshot(folder_, name);
+  const position& at = stored->info.at;
   snapshot_access access{is_stopped_, report_progress};
-  access.supervise([&] { file_snapshot_reader{folder_, name, *info, access}.check_rest(); });
+  file_snapshot_reader in{folder_, *stored, access};
+  if (!mutant(log_mutation::loads_unverified_files))
+    access.supervise([&] { snapshot_source{folder_, *stored}.verify(job.verified_stamp, [&] { in.report_progress(); }); });
   if (has_file(folder_, snapshot_names::restored)) admit_restored_snapshot(machine_, folder_);
-  file_snapshot_reader in{folder_, name, *info, access};
   try {
     access.supervise([&] {
-      call_machine("load_snapshot", [&] { machine_.load_snapshot(info->at.index, in); });
+      call_machine("load_snapshot", [&] { machine_.load_snapshot(at.index, in); });
       in.check_rest();
+      walk_tree(folder_, stored->root, [&](const std::string& /*name*/, const file_facts& facts) {
+        in.report_progress();
+        if (facts.is_linked) result.linked_bytes += facts.size;
+      });
     });
   } catch (const std::exception& error) {
     throw job_failure{errc::machine_failed, error.what()};  // whatever the cause, its state is now unknown
   }
-  if (stored_history()) store_history({info->at.log, info->at.epoch, info->at.index});
+  if (stored_history()) store_history({at.log, at.epoch, at.index});
   sync(result);
-  if (result.last_applied != info->at.index) {
+  if (result.last_applied != at.index) {
     throw job_failure{errc::machine_failed, "last_applied is " + std::to_string(result.last_applied) +
-                                                " after load_snapshot: expected " + std::to_string(info->at.index)};
+                                                " after load_snapshot: expected " + std::to_string(at.index)};
   }
 }
 
 void machine_worker::write_snapshot(const position& at, const std::function<void()>& resume_applying,
                                     const std::function<void()>& report_progress) {
+  snapshot_output file{folder_, at, expect_room_};
+  snapshot_access access{is_stopped_, report_progress};
+  file_snapshot_writer out{file, access, resume_applying};
   try {
-    snapshot_output file{folder_, at, expect_room_};
-    snapshot_access access{is_stopped_, report_progress};
-    file_snapshot_writer out{file, access, resume_applying};
     access.supervise([&] { call_machine("write_snapshot", [&] { machine_.write_snapshot(out); }); });
-    file.finish();
+    if (file.has_folder()) out.resume_applying();
+    access.supervise([&] { file.finish([&] { out.report_progress(); }); });
   } catch (...) {
-    discard_snapshot(folder_, snapshot_names::writing);
+    if (file.has_folder()) out.resume_applying();
+    file.discard([&] { snapshot_access{is_stopped_, report_progress}.attempt([] {}); });
     throw;
   }
 }

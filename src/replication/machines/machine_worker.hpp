@@ -17,7 +17,7 @@ class machine_worker {
 public:
   machine_worker(state_machine& machine, files& folder) noexcept : machine_{machine}, folder_{folder} {}
 
-  /// Blocks. All errors are in the result. Calls `resume_applying` at most once, and only if the machine does so.
+  /// Blocks. All errors are in the result. Calls `resume_applying` at most once, if the machine does so, or has filled a snapshot's folder.
   [[nodiscard]] machine_result run(const machine_job& job, const std::function<void()>& resume_applying = {},
                                    const std::function<void()>& report_progress = {});
   /// Makes `digest_context::report_progress` throw in the running digest. Any thread may call this.
@@ -34,7 +34,7 @@ private:
               const std::function<void()>& report_progress);
   void store_history(const history_id& id);
   void apply(const machine_job& job, machine_result& result);
-  void load_snapshot(machine_result& result, const std::function<void()>& report_progress);
+  void load_snapshot(const machine_job& job, machine_result& result, const std::function<void()>& report_progress);
   void write_snapshot(const position& at, const std::function<void()>& resume_applying,
                       const std::function<void()>& report_progress);
 

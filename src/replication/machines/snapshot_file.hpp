@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -11,6 +10,7 @@
 #include "replication/machines/jobs.hpp"
 
 // The file of a snapshot: a header, the machine's bytes, and a trailer. Its name says how far it has come.
+// For a snapshot with a folder, the file only refers to that folder. So one rename replaces any snapshot.
 
 namespace artillery::replication::machines {
 
@@ -22,7 +22,22 @@ inline constexpr const char* unloaded = "snapshot.unloaded";  ///< `must_load`; 
 inline constexpr const char* loaded = "snapshot";
 /// An empty file: the snapshot is from a backup, so it may lack data that the state machine has.
 inline constexpr const char* restored = "restored";
+/// Records how much of `receiving` is synced.
+inline constexpr const char* progress = "snapshot.progress";
 }  // namespace snapshot_names
+
+/// Each thread has its own prefix for `new_root`.
+namespace root_prefixes {
+inline constexpr const char* written = "written-";
+inline constexpr const char* received = "received-";
+inline constexpr const char* erased = "erased-";
+}  // namespace root_prefixes
+
+struct stored_snapshot {
+  snapshot_info info{};
+  std::string root{};  ///< the name of its folder, or else of its file
+  std::uint64_t linked_bytes = 0;
+};
 
 inline constexpr std::size_t snapshot_trailer_size = 12;
 
@@ -32,39 +47,14 @@ inline constexpr std::size_t snapshot_trailer_size = 12;
 }
 /// Reads only header and trailer. Returns nothing if they are damaged, or the file is missing.
 [[nodiscard]] std::optional<snapshot_info> read_snapshot_info(files& folder, const std::string& name);
+[[nodiscard]] std::optional<stored_snapshot> find_snapshot(files& folder, const std::string& name);
+/// Writes and syncs the new file of a snapshot with a folder.
+void write_snapshot_reference(files& folder, const std::string& name, const stored_snapshot& to);
+/// Returns a name that is not in use.
+[[nodiscard]] std::string new_root(files& folder, const char* prefix, std::uint64_t index);
+/// Whether `new_root` can return this name.
+[[nodiscard]] bool is_root(std::string_view name) noexcept;
 /// Throws `damaged_snapshot` unless the file has all these bytes.
 [[nodiscard]] bytes read_snapshot_part(files& folder, const std::string& name, std::uint64_t offset, std::size_t count);
-[[nodiscard]] job_failure damaged_snapshot(const files& folder, const std::string& name);
-/// Removes an unfinished file after an error. If that fails, too, the next snapshot or start removes it.
-void discard_snapshot(files& folder, const std::string& name);
-
-/// Computes the checksum of a file while its bytes pass.
-struct snapshot_check {
-  snapshot_info of{};
-  std::uint64_t offset = 0;
-  std::uint32_t checksum = 0;
-
-  void add(bytes_view data) noexcept;
-  [[nodiscard]] bool is_complete() const noexcept { return offset >= of.size; }
-  [[nodiscard]] bool has_passed() const noexcept { return offset == of.size && checksum == of.checksum; }
-};
-
-/// Writes the file `snapshot_names::writing`, through a buffer.
-class snapshot_output {
-public:
-  /// `expect_room`: see `machine_worker::limit_snapshots`.
-  snapshot_output(files& folder, const position& at, std::function<void(std::uint64_t)> expect_room = {});
-
-  void write(bytes_view data);
-  /// Adds the trailer, and syncs.
-  void finish();
-
-private:
-  files& folder_;
-  std::function<void(std::uint64_t)> expect_room_;
-  std::vector<std::byte> buffer_;
-  std::uint64_t written_ = 0;
-  std::uint32_t checksum_ = 0;
-};
-
+[[nodiscard]] job_failure damaged_snapshot(const files& folder, const std::string& name, const std::string& fault = {});
 }  // namespace artillery::replication::machines

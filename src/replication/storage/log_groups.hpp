@@ -17,6 +17,8 @@ public:
   virtual void begin(machines::backup_window window) = 0;
   /// Returns false if the group is malformed, or does not continue the log.
   [[nodiscard]] virtual bool take(const bytes& group) = 0;
+  /// Returns why `take` has refused a snapshot, or an empty text.
+  [[nodiscard]] virtual std::string fault() const = 0;
   /// Whether the last group was taken.
   [[nodiscard]] virtual bool has_ended() const noexcept = 0;
   /// Stores the group that was taken since the last call, if any.

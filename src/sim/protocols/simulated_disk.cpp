@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "base/codec/crc32c.hpp"
+
 namespace artillery::sim {
 
 // --- one file ---
@@ -62,6 +64,8 @@ void simulated_disk::lose_power(detail::random& random) {
   for (auto each = files.begin(); each != files.end();) {
     const bool stays = each->second.has_durable_name || random.chance(1, 2);
     each->second.tear(random);
+    if (!stays && each->second.is_folder)
+      std::erase_if(files, [prefix = each->first + '/'](const auto& other) { return other.first.starts_with(prefix); });
     each = stays ? std::next(each) : files.erase(each);
   }
 }
@@ -105,6 +109,15 @@ std::uint64_t simulated_disk::used() const noexcept {
 
 std::uint64_t simulated_disk::unused() const noexcept {
   return space - std::min(space, used());
+}
+
+std::vector<std::string> simulated_disk::names_in(const std::string& folder) const {
+  const std::string prefix = folder + '/';
+  std::vector<std::string> found;
+  for (auto each = files.lower_bound(prefix); each != files.end() && each->first.starts_with(prefix); ++each) {
+    if (each->first.find('/', prefix.size()) == std::string::npos) found.push_back(each->first.substr(prefix.size()));
+  }
+  return found;
 }
 
 std::error_code simulated_disk::begin_operation() {
@@ -188,7 +201,13 @@ std::error_code simulated_log_files::make_durable(const std::string& name) {
     return error;
   }
   disk_.largest_sync_ = std::max(disk_.largest_sync_, synced.seen.size() - synced.clean);
+  const std::size_t slash = name.rfind('/');
+  const bool awaits_folder = !synced.has_durable_name && slash != std::string::npos && disk_.files.contains(name.substr(0, slash));
   synced.write_back();
+  synced.has_durable_name = !awaits_folder;
+  if (!synced.is_folder) return {};
+  const std::string prefix = name + '/';
+  for (const std::string& each : disk_.names_in(name)) disk_.files.at(prefix + each).has_durable_name = true;
   return {};
 }
 
@@ -204,6 +223,31 @@ std::error_code simulated_log_files::rename(const std::string& from, const std::
 std::error_code simulated_log_files::remove_durably(const std::string& name) {
   if (!disk_.files.contains(name)) return disk_.begin_operation();
   return disk_.change(name, [&] { disk_.files.erase(name); });
+}
+
+std::error_code simulated_log_files::examine(const std::string& name, detail::file_facts& into) {
+  using kind = detail::file_facts::kind;
+  into = {};
+  if (const auto found = disk_.files.find(name); found != disk_.files.end()) {
+    const simulated_disk::file& about = found->second;
+    into = {about.is_folder ? kind::folder : kind::file, about.seen.size(), false, detail::crc32c(about.seen)};
+  }
+  return disk_.begin_operation();
+}
+
+std::error_code simulated_log_files::list_folder(const std::string& name, std::vector<std::string>& into) {
+  into = disk_.names_in(name);
+  return disk_.begin_operation(name);
+}
+
+std::error_code simulated_log_files::make_folder(const std::string& name) {
+  const std::error_code error = disk_.allocate(0);
+  if (!error) disk_.files[name].is_folder = true;
+  return error;
+}
+
+std::error_code simulated_log_files::unlink(const std::string& name) {
+  return disk_.names_in(name).empty() ? remove_durably(name) : std::make_error_code(std::errc::directory_not_empty);
 }
 
 // --- the calls of a write-ahead log ---

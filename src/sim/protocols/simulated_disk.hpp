@@ -25,6 +25,7 @@ public:
     std::size_t size_min = 0;        ///< the least size since the last sync
     bool has_durable_name = false;
     bool is_unreadable = false;
+    bool is_folder = false;  ///< only its sync makes the names in it durable
 
     void write(std::size_t at, bytes_view data);
     void shorten(std::uint64_t size);
@@ -89,6 +90,7 @@ private:
                                            bytes_view data);
   [[nodiscard]] std::error_code allocate(std::uint64_t size);
   [[nodiscard]] std::uint64_t unused() const noexcept;
+  [[nodiscard]] std::vector<std::string> names_in(const std::string& folder) const;
 
   detail::random random_{1};
   std::map<std::string, file> removed_;  // since the directory was synced: a power cut may bring them back
@@ -114,6 +116,11 @@ public:
   std::error_code make_durable(const std::string& name) override;
   std::error_code rename(const std::string& from, const std::string& to) override;
   std::error_code remove_durably(const std::string& name) override;
+  std::error_code examine(const std::string& name, detail::file_facts& into) override;
+  std::error_code list_folder(const std::string& name, std::vector<std::string>& into) override;
+  std::error_code make_folder(const std::string& name) override;
+  std::error_code unlink(const std::string& name) override;
+  std::error_code write_back(const std::string& /*name*/, std::uint64_t /*end*/, std::uint64_t /*pending_max*/) override { return {}; }
   [[nodiscard]] std::string path_of(const std::string& name) const override { return name; }
 
   std::error_code list(std::vector<file>& into) override;

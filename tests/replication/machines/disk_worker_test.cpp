@@ -283,7 +283,7 @@ TEST_CASE("a journal or snapshot of a newer format is refused, and nothing chang
   node.fill(0, 4);
   for (const char* each : {"journal.new", snapshot_names::writing}) node.folder.append(each, as_bytes("rest"));
   node.folder.append(is_journal ? segment_from(5) : snapshot_names::loaded,
-                     encode_file_header(is_journal ? journal_magic : snapshot_magic, after(4), 2));
+                     encode_file_header(is_journal ? journal_magic : snapshot_magic, after(4), is_journal ? 2 : 3));
   const std::uint64_t used = node.folder.used();
   CHECK(node.reopen().error == errc::newer_format);
   CHECK(node.worker->run(disk::reset{}).error);
@@ -333,13 +333,14 @@ TEST_CASE("sender and receiver find damage at any byte of a snapshot", "[machine
     sample_folder node;
     node.receive(4);
     node.folder.damage(snapshot_names::unloaded, offset);
-    node.run(disk::read_piece{0, 30});
-    REQUIRE(node.worker->run(disk::read_piece{30, 100}).error == errc::damaged_data);
+    const std::size_t split = std::min<std::size_t>(offset, 50);
+    node.run(disk::read_piece{0, split});
+    REQUIRE(node.worker->run(disk::read_piece{split, 100}).error == errc::damaged_data);
     REQUIRE_FALSE(node.stored().snapshot);
 
     const bytes damaged = read_file_part(node.folder, snapshot_names::unloaded, 0, 100);
-    node.run(disk::write_piece{intact.of, 0, damaged.slice(0, 30)});
-    REQUIRE(node.worker->run(disk::write_piece{intact.of, 30, damaged.slice(30)}).error == errc::damaged_data);
+    node.run(disk::write_piece{intact.of, 0, damaged.slice(0, split)});
+    REQUIRE(node.worker->run(disk::write_piece{intact.of, split, damaged.slice(split)}).error == errc::damaged_data);
     REQUIRE_FALSE(has_file(node.folder, snapshot_names::receiving));
   }
 }

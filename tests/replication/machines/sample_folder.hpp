@@ -11,6 +11,7 @@
 #include "catch.hpp"
 #include "replication/machines/disk_worker.hpp"
 #include "replication/machines/machine_worker.hpp"
+#include "replication/machines/snapshot_output.hpp"
 #include "sim/protocols/simulated_files.hpp"
 
 namespace artillery::replication::machines::file_tests {

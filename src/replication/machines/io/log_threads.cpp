@@ -32,13 +32,28 @@ struct log_threads::workers {
   [[nodiscard]] disk_result run(const disk_job& job) {
     const std::error_code error = path.empty() || lock.is_open() ? std::error_code{} : open_folder();
     if (!error && std::holds_alternative<disk::open>(job)) space->open(path);
-    if (!error) return on_disk.run(job);
+    if (!error) return on_disk.run_short(job);
     if (error == std::errc::device_or_resource_busy)
       return {errc::directory_in_use,
               "another replicated_log still uses the folder " + path + ": destroy that one first"};
     return {error, "the folder " + path + " cannot be opened: " + error.message() + ". Check its disk and its rights"};
   }
 
+  /// Ends the work of `pieces_` at a shutdown.
+  [[nodiscard]] progress_hook cancellation() const {
+    return [this] {
+      if (is_stopped) throw job_failure{std::make_error_code(std::errc::operation_canceled), "the log has ended"};
+    };
+  }
+  void remove(const std::vector<std::string>& roots) {
+    const std::string problem = on_disk.pieces().remove(roots, cancellation());
+    if (problem.empty() || is_stopped) return;
+    results->put([problem](log_core& /*to*/, const log_context& at) { at.out.report(log_level::warning, problem); });
+  }
+
+  void deliver(ticket which, disk_result result) const {
+    results->put([which, kept = std::move(result)](log_core& to, const log_context& at) { to.finished(which, kept, at); });
+  }
   void deliver(machine_result result) const {
     results->put(
         [kept = std::move(result)](log_core& to, const log_context& at) mutable { to.finished(std::move(kept), at); });
@@ -64,6 +79,7 @@ struct log_threads::workers {
   disk_worker on_disk;
   std::optional<machine_worker> on_machine;
   std::atomic<bool> has_digest_resumed{false};
+  std::atomic<bool> is_stopped{false};
   const std::shared_ptr<log_inbox> results;
   std::shared_ptr<machine_space> space;
 };
@@ -80,18 +96,33 @@ log_threads::log_threads(state_machine* machine, const std::string& folder, cons
 
 log_threads::~log_threads() {
   stop();
+  // Its job may still add one to `pieces_`, which is destroyed first.
+  static_cast<void>(disk_.wait(std::chrono::years{100}));
   if (snapshot_.joinable()) snapshot_.join();
 }
 
 void log_threads::start() {
   disk_.start();
+  pieces_.start();
   if (workers_->on_machine) machine_.front().start();
 }
 
 void log_threads::run(ticket which, disk_job job) {
-  disk_.add([with = workers_, which, next = std::move(job)] {
-    with->results->put(
-        [which, result = with->run(next)](log_core& to, const log_context& at) { to.finished(which, result, at); });
+  if (piece_worker::takes(job)) return run_piece(which, std::move(job));
+  disk_.add([this, with = workers_, which, next = std::move(job)] {
+    with->deliver(which, with->run(next));
+    if (auto obsolete = with->on_disk.take_obsolete(); !obsolete.empty())
+      pieces_.add([with, roots = std::move(obsolete)] { with->remove(roots); });
+  });
+}
+
+/// The disk's thread begins and finishes the job. So each result has a newer `stored_state` than the one before.
+void log_threads::run_piece(ticket which, disk_job job) {
+  disk_.add([this, with = workers_, which, next = std::move(job)] {
+    pieces_.add([this, with, which, task = with->on_disk.begin(next)]() mutable {
+      with->on_disk.pieces().run(task, with->cancellation());
+      disk_.add([with, which, done = std::move(task)] { with->deliver(which, with->on_disk.finish(done)); });
+    });
   });
 }
 
@@ -125,7 +156,9 @@ void log_threads::cancel_digest() noexcept {
 void log_threads::stop() noexcept {
   if (workers_ != nullptr) workers_->space->account().close();
   if (workers_ != nullptr && workers_->on_machine) workers_->on_machine->stop();
+  if (workers_ != nullptr) workers_->is_stopped = true;
   disk_.stop();
+  pieces_.stop();
   for (net::serial_worker& each : machine_) each.stop();
   workers_.reset();
 }

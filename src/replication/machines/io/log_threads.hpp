@@ -15,6 +15,7 @@ namespace artillery::replication::machines {
 
 /// Runs the jobs of a log: one thread has those of the disk, one the machine's, and one a snapshot while it is written.
 /// A digest that resumes applying keeps the machine's thread, and a second one takes over the later jobs.
+/// Another thread reads, receives and deletes snapshots, so that the journal does not wait for that.
 /// The results go to the inbox. Thread safety: one call at a time.
 class log_threads {
 public:
@@ -37,10 +38,12 @@ public:
 private:
   struct workers;
 
+  void run_piece(ticket which, disk_job job);
   [[nodiscard]] net::serial_worker& machine_thread();
 
   std::shared_ptr<workers> workers_;  // shared with the jobs; null after `stop`
   net::serial_worker disk_;
+  net::serial_worker pieces_;
   std::array<net::serial_worker, 2> machine_;
   std::size_t current_ = 0;  // in `machine_`
   std::thread snapshot_;

@@ -24,6 +24,7 @@ public:
 
   void begin(backup_window window) override;
   [[nodiscard]] bool take(const bytes& group) override;
+  [[nodiscard]] std::string fault() const override { return checked_ ? checked_->fault() : ""; }
   [[nodiscard]] bool has_ended() const noexcept override { return checked_ && checked_->has_ended(); }
   [[nodiscard]] disk_problem flush() override;
 

@@ -148,7 +148,11 @@ disk_problem backup_reader::read_group(log_group_sink& groups, bool& is_last) {
   ++position_;
   if (has_ended_ && has_log_) {
     if (!std::exchange(has_log_begun_, true)) groups.begin(finder_.window());
-    if (!groups.has_ended()) return groups.take(bytes::copy(group->items)) ? disk_problem{} : damaged();
+    if (!groups.has_ended()) {
+      if (groups.take(bytes::copy(group->items))) return {};
+      if (groups.fault().empty()) return damaged();
+      return {errc::damaged_data, "the snapshot in the backup " + path_ + " is damaged: " + groups.fault() + ". Use another backup"};
+    }
   }
   is_last = has_ended_;
   if (is_last) {

@@ -1,0 +1,32 @@
+#include "replication/machines/file_tree.hpp"
+
+
+#include "replication/machines/snapshot_file.hpp"
+
+
+
+namespace artillery::replication::machines {
+
+// NOLINTNEXTLINE(misc-no-recursion): the longest path limits the depth
+void walk_tree(files& folder, const std::string& name, const tree_visitor& visit) {
+  const file_facts facts = folder.examine(name);
+  if (facts.what == file_facts::kind::folder) {
+    const std::string prefix = name + '/';
+    for (const std::string& each : folder.names_in(name)) walk_tree(folder, prefix + each, visit);
+  }
+  if (facts.what != file_facts::kind::missing) visit(name, facts);
+}
+
+void remove_tree(files& folder, const std::string& name, const progress_hook& progress) {
+  walk_tree(folder, name, [&](const std::string& each, const file_facts& /*facts*/) {
+    if (progress) progress();
+    folder.unlink(each);
+  });
+}
+
+void remove_snapshot(files& folder, const std::string& name, const progress_hook& progress) {
+  if (const auto found = find_snapshot(folder, name); found && found->info.has_files) remove_tree(folder, found->root, progress);
+  folder.remove(name);
+}
+
+}  // namespace artillery::replication::machines

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <string>
+
+#include "replication/machines/files.hpp"
+
+
+
+namespace artillery::replication::machines {
+
+/// Called between the steps of a long job. It may throw to cancel the job.
+using progress_hook = std::function<void()>;
+using tree_visitor = std::function<void(const std::string& name, const file_facts&)>;
+
+/// Size of the buffer for a pass over a whole snapshot.
+inline constexpr std::size_t pass_chunk_size = std::size_t{256} << 10U;
+
+/// Visits a file or folder, if it exists, after everything in it. Follows no symbolic link.
+void walk_tree(files& folder, const std::string& name, const tree_visitor& visit);
+/// Only removes names, so other links to the files keep their content. Does not sync.
+void remove_tree(files& folder, const std::string& name, const progress_hook& progress);
+/// Removes the file of an unfinished snapshot, and the folder that it refers to.
+void remove_snapshot(files& folder, const std::string& name, const progress_hook& progress);
+
+}  // namespace artillery::replication::machines

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "replication/machines/snapshot_receiver.hpp"
+#include "replication/machines/snapshot_source.hpp"
+
+
+
+namespace artillery::replication::machines {
+
+/// A `disk::read_piece`, `write_piece` or `erase_partial`, on its way from the `disk_worker` to the `piece_worker` and back.
+struct piece_task {
+  disk_job job;
+  std::optional<stored_snapshot> stored{};
+  std::uint64_t version = 0;  ///< changes with `stored`
+  disk_result result{};
+  std::optional<snapshot_receiver::status> received{};
+};
+
+/// Does the work whose time grows with a snapshot, one call at a time. It may run beside the `disk_worker`.
+class piece_worker {
+public:
+  explicit piece_worker(files& folder) noexcept : folder_{folder}, receiver_{folder} {}
+
+  [[nodiscard]] static bool takes(const disk_job& job) noexcept;
+  /// Throws.
+  [[nodiscard]] snapshot_receiver::status open();
+  /// Blocks. All errors are in the task's result.
+  void run(piece_task& task, const progress_hook& progress = [] {});
+  /// Deletes snapshots that nothing refers to. Returns the last problem; the next start deletes what is left.
+  std::string remove(const std::vector<std::string>& roots, const progress_hook& progress = {});
+
+private:
+  files& folder_;
+  snapshot_receiver receiver_;
+  std::optional<snapshot_source> source_;
+  std::uint64_t version_ = 0;  // of `source_`
+};
+
+}  // namespace artillery::replication::machines
