@@ -58,7 +58,8 @@ public:
   [[nodiscard]] virtual std::error_code unlink(const std::string& name) = 0;
   /// Starts to write the bytes before `end` to the disk, and waits for all but the last `pending_max` of them. That
   /// keeps a later sync short, but makes nothing durable.
-  [[nodiscard]] virtual std::error_code write_back(const std::string& name, std::uint64_t end, std::uint64_t pending_max) = 0;
+  [[nodiscard]] virtual std::error_code write_back(const std::string& name, std::uint64_t end,
+                                                   std::uint64_t pending_max) = 0;
   /// Returns the bytes that are free on the disk, if the system reports them. A quota may allow fewer.
   [[nodiscard]] virtual std::optional<std::uint64_t> free_space() = 0;
   /// Returns the file's path, for messages. Other code can open a path within a subfolder.

@@ -51,7 +51,8 @@ void receive_folder(bytes_view data) {
   for (const std::string& name : folder.names())
     check((name + '/').find("/../") == std::string::npos, "no name leaves the folder");
   static_cast<void>(worker.run(machines::disk::accept_received{}));
-  check(worker.run(machines::disk::read_piece{0, data.size()}).piece.text() == artillery::as_text(data), "a folder is sent as it was received");
+  check(worker.run(machines::disk::read_piece{0, data.size()}).piece.text() == artillery::as_text(data),
+        "a folder is sent as it was received");
 }
 
 input folder_example() {
@@ -61,7 +62,9 @@ input folder_example() {
   folder.append(out.folder() + "/ab/cd", artillery::as_bytes("table"));
   folder.append(out.folder() + "/e", {});
   out.finish();
-  return copy_of(machines::snapshot_source{folder, machines::find_snapshot(folder, machines::snapshot_names::writing).value()}.read(0, 1000));
+  return copy_of(
+      machines::snapshot_source{folder, machines::find_snapshot(folder, machines::snapshot_names::writing).value()}
+          .read(0, 1000));
 }
 
 input journal_with(const machines::batch& only) {

@@ -22,7 +22,7 @@ namespace log_tests {
 namespace {
 
 /// The log keeps no snapshot of such a machine.
-struct syncing_text_machine final : state_machine {
+struct syncing_text_machine : state_machine {
   void apply(std::span<const committed_entry> entries, std::vector<bytes>& results) override {
     state.apply(entries, results);
   }
@@ -32,6 +32,20 @@ struct syncing_text_machine final : state_machine {
   bool sync() override { return true; }
 
   text_machine state;
+};
+
+struct folder_text_machine final : syncing_text_machine {
+  void write_snapshot(snapshot_writer& out) override {
+    state.write_snapshot(out);
+    std::filesystem::create_directories(out.folder() + "/tables");
+    std::ofstream{out.folder() + "/tables/1"} << table;
+  }
+  void load_snapshot(std::uint64_t index, snapshot_reader& in) override {
+    std::ifstream{in.folder() + "/tables/1"} >> table;
+    state.load_snapshot(index, in);
+  }
+
+  std::string table;
 };
 
 /// A node that is a chain of its own, and the nodes that continue with its backup.
@@ -148,6 +162,26 @@ TEST_CASE("a machine on disk writes a snapshot for a backup", "[node][log][backu
   REQUIRE_FALSE(one.back_up_around([&] { one.submit_many(); }));
   CHECK(one.source.log->status().snapshots_written == 1);
   CHECK(one.restore(1).text() == on_disk.state.text());
+}
+
+TEST_CASE("a snapshot's folder passes through a backup, and on to another node", "[node][log][backup]") {
+  const bool is_stopped = GENERATE(false, true);
+  folder_text_machine first;
+  std::vector<folder_text_machine> later(2);
+  first.table.assign(1'500'000, 't');
+  log_to_back_up one;
+  one.source.log.emplace(*one.host.node, first, small_log).async_run([](std::error_code) {});
+  one.outgrow_journal();
+  if (!is_stopped) REQUIRE_FALSE(one.back_up().first);
+  one.stop();
+  if (is_stopped) REQUIRE(back_up_directory(one.of.folder("old"), one.file, first).explanation == "");
+
+  REQUIRE(restore_backup(one.file, one.of.folder("new")).explanation == "");
+  replicated_log restored{*one.of.start("new", 2).node, later[0]};
+  replicated_log other{*one.of.start("other", 2).node, later[1]};
+  for (replicated_log* each : {&restored, &other}) each->async_run([](std::error_code) {});
+  REQUIRE(one.of.all.until([&] { return other.status().applied == first.last_applied(); }));
+  for (folder_text_machine& each : later) CHECK((each.table == first.table));
 }
 
 TEST_CASE("a restore replaces a state machine with data only after consent", "[node][log][backup]") {

@@ -108,7 +108,8 @@ std::error_code linux_directory::examine(const std::string& name, artillery::det
     return errno == ENOENT || errno == ENOTDIR ? std::error_code{} : last_file_error();
   into.what = S_ISDIR(about.st_mode) ? kind::folder : kind::other;
   if (!S_ISREG(about.st_mode)) return {};
-  const std::uint64_t written_at = static_cast<std::uint64_t>(about.st_mtim.tv_sec) * 1'000'000'000U + static_cast<std::uint64_t>(about.st_mtim.tv_nsec);
+  const std::uint64_t written_at = static_cast<std::uint64_t>(about.st_mtim.tv_sec) * 1'000'000'000U +
+                                   static_cast<std::uint64_t>(about.st_mtim.tv_nsec);
   into = {kind::file, static_cast<std::uint64_t>(about.st_size), about.st_nlink > 1, written_at ^ about.st_ino};
   return {};
 }
@@ -125,7 +126,8 @@ std::error_code linux_directory::unlink(const std::string& name) {
   ARTILLERY_FAIL_POINT("directory.remove", return last_file_error());
   const std::string path = relative(name);
   if (::unlinkat(handle_, path.c_str(), 0) == 0) return {};
-  return errno == EISDIR && ::unlinkat(handle_, path.c_str(), AT_REMOVEDIR) == 0 ? std::error_code{} : last_file_error();
+  return errno == EISDIR && ::unlinkat(handle_, path.c_str(), AT_REMOVEDIR) == 0 ? std::error_code{}
+                                                                                 : last_file_error();
 }
 
 std::error_code linux_directory::write_back(const std::string& name, std::uint64_t end, std::uint64_t pending_max) {

@@ -120,7 +120,10 @@ public:
     folders_.erase(name);
     return {};
   }
-  std::error_code write_back(const std::string& /*name*/, std::uint64_t /*end*/, std::uint64_t /*pending_max*/) override { return {}; }
+  std::error_code write_back(const std::string& /*name*/, std::uint64_t /*end*/,
+                             std::uint64_t /*pending_max*/) override {
+    return {};
+  }
   std::optional<std::uint64_t> free_space() override { return linux_directory{parent_}.free_space(); }
   [[nodiscard]] std::string path_of(const std::string& name) const override {
     if (auto* const real = folder_of(name)) return real->path_of(name);

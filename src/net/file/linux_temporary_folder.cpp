@@ -6,8 +6,6 @@
 
 #include "net/file/linux_file.hpp"
 
-
-
 namespace artillery::net {
 
 namespace {

@@ -5,11 +5,10 @@
 
 #include "net/file/locked_directory.hpp"
 
-
-
 namespace artillery::net {
 
-/// A private folder that is deleted with this object. If its process is killed, the next one in the same place deletes it.
+/// A private folder that is deleted with this object. If its process is killed, the next one in the same place deletes
+/// it.
 class temporary_folder {
 public:
   temporary_folder() = default;

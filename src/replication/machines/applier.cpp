@@ -72,7 +72,10 @@ void applier::load(const local_log& log, const log_step& step) {
   phase_ = phase::loading;
   is_state_known_ = true;
   ready_.clear();
-  run({.what = machine_job::kind::load_snapshot, .at = log.stored().snapshot.value().at, .verified_stamp = log.stored().verified_stamp}, step);
+  run({.what = machine_job::kind::load_snapshot,
+       .at = log.stored().snapshot.value().at,
+       .verified_stamp = log.stored().verified_stamp},
+      step);
 }
 
 void applier::retry(local_log& log, const log_step& step) {

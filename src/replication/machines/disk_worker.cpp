@@ -95,7 +95,8 @@ disk_result disk_worker::finish(piece_task task) {
 
 stored_state disk_worker::stored() const {
   if (!is_open_) return {};
-  stored_state now{journal_.first(), journal_.last(), journal_.synced(), journal_.size(), snapshot_, must_load_, journal_.holes(), outvoted_at_, initial_, reached_};
+  stored_state now{journal_.first(), journal_.last(),  journal_.synced(), journal_.size(), snapshot_,
+                   must_load_,       journal_.holes(), outvoted_at_,      initial_,        reached_};
   if (!is_accepted_) now.partial = received_.partial;
   now.linked_bytes = linked_bytes_;
   now.verified_stamp = verified_stamp_;
@@ -140,12 +141,13 @@ void disk_worker::perform(const disk::open& /*job*/, disk_result& result) {
 void disk_worker::find_obsolete() {
   obsolete_.clear();
   doubtful_ = folder_.names();
-  std::erase_if(doubtful_, [this](const std::string& each) { return !is_root(each) || each == root_ || each == received_.root; });
+  std::erase_if(doubtful_,
+                [this](const std::string& each) { return !is_root(each) || each == root_ || each == received_.root; });
   if (snapshot_ || folder_.examine(snapshot_name(must_load_)).size == 0) doubtful_.swap(obsolete_);
 }
 
 void disk_worker::unsettle() noexcept {
-  is_unsettled_ =  true;
+  is_unsettled_ = true;
   ++version_;
 }
 

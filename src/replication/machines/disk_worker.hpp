@@ -71,7 +71,7 @@ private:
   bool must_load_ = false;
   bool is_unsettled_ = false;             // an error has interrupted a change of the snapshots' names
   std::optional<snapshot_info> written_;  // while `accept_written` has not succeeded
-  std::string root_;  // the folder of the snapshot, also of a damaged one
+  std::string root_;                      // the folder of the snapshot, also of a damaged one
   std::uint64_t linked_bytes_ = 0;
   std::optional<std::uint64_t> verified_stamp_;
   std::uint64_t version_ = 0;  // see `piece_task`

@@ -58,7 +58,8 @@ std::vector<std::byte> encode_file_header(std::string_view magic, const position
   return header;
 }
 
-std::optional<position> read_file_header(files& folder, const std::string& name, std::string_view magic, std::uint16_t* found_format) {
+std::optional<position> read_file_header(files& folder, const std::string& name, std::string_view magic,
+                                         std::uint16_t* found_format) {
   const bytes header = read_file_part(folder, name, 0, file_header_size);
   detail::reader in{header};
   static_cast<void>(in.take_raw(magic.size()));

@@ -56,14 +56,16 @@ template <class Read>
 [[nodiscard]] std::vector<std::byte> encode_file_header(std::string_view magic, const position& at,
                                                         std::uint16_t format = file_format_newest);
 /// Returns nothing if the header is damaged. Throws if it has a newer format. Sets `found_format`, if given.
-[[nodiscard]] std::optional<position> read_file_header(files& folder, const std::string& name, std::string_view magic, std::uint16_t* found_format = nullptr);
+[[nodiscard]] std::optional<position> read_file_header(files& folder, const std::string& name, std::string_view magic,
+                                                       std::uint16_t* found_format = nullptr);
 /// Likewise, but also returns nothing if the file is missing or unreadable.
 [[nodiscard]] std::optional<position> read_header_if_intact(files& folder, const std::string& name,
                                                             std::string_view magic);
 [[nodiscard]] bool has_file(files& folder, std::string_view name);
 /// Returns fewer bytes only at the end of the file.
 [[nodiscard]] bytes read_file_part(files& folder, const std::string& name, std::uint64_t offset, std::size_t count);
-[[nodiscard]] std::size_t read_file_into(files& folder, const std::string& name, std::uint64_t offset, std::span<std::byte> into);
+[[nodiscard]] std::size_t read_file_into(files& folder, const std::string& name, std::uint64_t offset,
+                                         std::span<std::byte> into);
 [[nodiscard]] std::uint64_t read_file_size(files& folder, const std::string& name);
 
 }  // namespace artillery::replication::machines

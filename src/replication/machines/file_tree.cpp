@@ -1,9 +1,6 @@
 #include "replication/machines/file_tree.hpp"
 
-
 #include "replication/machines/snapshot_file.hpp"
-
-
 
 namespace artillery::replication::machines {
 
@@ -25,7 +22,8 @@ void remove_tree(files& folder, const std::string& name, const progress_hook& pr
 }
 
 void remove_snapshot(files& folder, const std::string& name, const progress_hook& progress) {
-  if (const auto found = find_snapshot(folder, name); found && found->info.has_files) remove_tree(folder, found->root, progress);
+  if (const auto found = find_snapshot(folder, name); found && found->info.has_files)
+    remove_tree(folder, found->root, progress);
   folder.remove(name);
 }
 

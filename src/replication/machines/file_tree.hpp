@@ -6,8 +6,6 @@
 
 #include "replication/machines/files.hpp"
 
-
-
 namespace artillery::replication::machines {
 
 /// Called between the steps of a long job. It may throw to cancel the job.

@@ -199,7 +199,7 @@ struct machine_result {
   std::uint64_t digest_version = 0;
   std::optional<history_id> history{};  ///< nothing if the machine stores none
   bool has_recovered = false;
-  bool is_system_error = false;  ///< the machine has thrown an error that a restart may end, such as a full disk
+  bool is_system_error = false;    ///< the machine has thrown an error that a restart may end, such as a full disk
   std::uint64_t linked_bytes = 0;  ///< of a loaded snapshot: see `stored_state`
 };
 

@@ -25,7 +25,8 @@ std::optional<std::vector<disk_job>> log_import::take(const bytes& group) {
   std::vector<disk_job> jobs;
   const auto kind = std::to_integer<std::uint8_t>(group.view().front());
   bool fits = false;
-  if (kind == backup_of_snapshot || kind == backup_of_folder) fits = take_piece(group.slice(1), kind == backup_of_folder, jobs);
+  if (kind == backup_of_snapshot || kind == backup_of_folder)
+    fits = take_piece(group.slice(1), kind == backup_of_folder, jobs);
   if (kind == backup_of_batches) fits = take_batches(group.slice(1), jobs);
   if (kind == backup_of_end) {
     has_ended_ = true;

@@ -272,7 +272,8 @@ void machine_worker::apply(const machine_job& job, machine_result& result) {
   result.last_applied = job.entries.back().index;
 }
 
-void machine_worker::load_snapshot(const machine_job& job, machine_result& result, const std::function<void()>& report_progress) {
+void machine_worker::load_snapshot(const machine_job& job, machine_result& result,
+                                   const std::function<void()>& report_progress) {
   const std::string name = snapshot_name(has_file(folder_, snapshot_names::unloaded));
   const std::optional<stored_snapshot> stored = find_snapshot(folder_, name);
   if (!stored) throw damaged_snapshot(folder_, name);
@@ -280,7 +281,8 @@ void machine_worker::load_snapshot(const machine_job& job, machine_result& resul
   snapshot_access access{is_stopped_, report_progress};
   file_snapshot_reader in{folder_, *stored, access};
   if (!mutant(log_mutation::loads_unverified_files))
-    access.supervise([&] { snapshot_source{folder_, *stored}.verify(job.verified_stamp, [&] { in.report_progress(); }); });
+    access.supervise(
+        [&] { snapshot_source{folder_, *stored}.verify(job.verified_stamp, [&] { in.report_progress(); }); });
   if (has_file(folder_, snapshot_names::restored)) admit_restored_snapshot(machine_, folder_);
   try {
     access.supervise([&] {

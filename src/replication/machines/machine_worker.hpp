@@ -17,7 +17,8 @@ class machine_worker {
 public:
   machine_worker(state_machine& machine, files& folder) noexcept : machine_{machine}, folder_{folder} {}
 
-  /// Blocks. All errors are in the result. Calls `resume_applying` at most once, if the machine does so, or has filled a snapshot's folder.
+  /// Blocks. All errors are in the result. Calls `resume_applying` at most once, if the machine does so, or has filled
+  /// a snapshot's folder.
   [[nodiscard]] machine_result run(const machine_job& job, const std::function<void()>& resume_applying = {},
                                    const std::function<void()>& report_progress = {});
   /// Makes `digest_context::report_progress` throw in the running digest. Any thread may call this.

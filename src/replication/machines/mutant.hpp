@@ -28,8 +28,8 @@ enum class log_mutation : std::uint8_t {
   limits_snapshot_duration,  ///< L6: progress does not restart `snapshot_timeout`
   full_receiver_asks,        ///< L6: a receiver without space keeps asking for snapshots
   rate_saves_up,             ///< a donor that was idle exceeds its rate limit
-  folder_is_not_synced,  ///< L6: the files in a snapshot's folder are not synced
-  loads_unverified_files,  ///< L6: a machine gets a folder that was not verified
+  folder_is_not_synced,      ///< L6: the files in a snapshot's folder are not synced
+  loads_unverified_files,    ///< L6: a machine gets a folder that was not verified
   ignores_lost_position,     ///< L7: a node continues with entries that the chain lacks
   window_skips_stalled,      ///< L4: the window waits only for complete replicas
   continues_unrecovered,     ///< L10: a machine that has thrown continues although it cannot recover

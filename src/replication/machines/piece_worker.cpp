@@ -4,13 +4,11 @@
 #include <utility>
 #include <variant>
 
-
-
-
 namespace artillery::replication::machines {
 
 bool piece_worker::takes(const disk_job& job) noexcept {
-  return std::holds_alternative<disk::read_piece>(job) || std::holds_alternative<disk::write_piece>(job) || std::holds_alternative<disk::erase_partial>(job);
+  return std::holds_alternative<disk::read_piece>(job) || std::holds_alternative<disk::write_piece>(job) ||
+         std::holds_alternative<disk::erase_partial>(job);
 }
 
 snapshot_receiver::status piece_worker::open() {

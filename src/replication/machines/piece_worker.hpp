@@ -8,11 +8,10 @@
 #include "replication/machines/snapshot_receiver.hpp"
 #include "replication/machines/snapshot_source.hpp"
 
-
-
 namespace artillery::replication::machines {
 
-/// A `disk::read_piece`, `write_piece` or `erase_partial`, on its way from the `disk_worker` to the `piece_worker` and back.
+/// A `disk::read_piece`, `write_piece` or `erase_partial`, on its way from the `disk_worker` to the `piece_worker` and
+/// back.
 struct piece_task {
   disk_job job;
   std::optional<stored_snapshot> stored{};

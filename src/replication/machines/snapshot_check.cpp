@@ -7,20 +7,20 @@
 #include "base/codec/cursor.hpp"
 #include "replication/machines/snapshot_file.hpp"
 
-
-
 namespace artillery::replication::machines {
 
 snapshot_check::snapshot_check(const snapshot_info& of)
     : of_{of}, parts_{{of.has_files ? part_names::list : "", of.has_files ? list_prefix_size : of.size, of.checksum}} {
-  if (of.size < file_header_size + snapshot_trailer_size || of.at.index == UINT64_MAX) fault_ = "its size or index is invalid";
+  if (of.size < file_header_size + snapshot_trailer_size || of.at.index == UINT64_MAX)
+    fault_ = "its size or index is invalid";
 }
 
 void snapshot_check::add(bytes_view data, const part_sink& sink) {
   if (data.size() > of_.size - offset_) fault_ = "it is longer than announced";
   while (fault_.empty() && current_ < parts_.size() && (!data.empty() || parts_[current_].size == 0)) {
     const snapshot_part& part = parts_[current_];
-    const bytes_view next = data.first(static_cast<std::size_t>(std::min<std::uint64_t>(data.size(), part.end() - offset_)));
+    const bytes_view next =
+        data.first(static_cast<std::size_t>(std::min<std::uint64_t>(data.size(), part.end() - offset_)));
     take(next);
     if (!fault_.empty()) return;
     if (sink) sink(part, offset_ - part.offset, next);
@@ -33,7 +33,8 @@ void snapshot_check::add(bytes_view data, const part_sink& sink) {
 void snapshot_check::take(bytes_view data) {
   if (offset_ < file_header_size)
     expect(data, 0, encode_file_header(snapshot_magic, of_.at, of_.has_files ? folder_format : file_format_newest));
-  if (const std::uint64_t covered = of_.size - snapshot_trailer_size; !of_.has_files && offset_ + data.size() > covered) {
+  if (const std::uint64_t covered = of_.size - snapshot_trailer_size;
+      !of_.has_files && offset_ + data.size() > covered) {
     std::vector<std::byte> trailer;
     detail::writer{trailer}.put(of_.size).put(of_.checksum);
     expect(data, covered, trailer);
@@ -61,7 +62,9 @@ void snapshot_check::expect(bytes_view data, std::uint64_t at, bytes_view expect
 void snapshot_check::end_part() {
   const snapshot_part& part = parts_[current_++];
   if (std::exchange(checksum_, 0) != part.checksum)
-    fault_ = part.name.empty() ? "its checksum is wrong" : "the file " + quote_file_name(part.name.substr(1)) + " has changed: its checksum is wrong";
+    fault_ = part.name.empty()
+                 ? "its checksum is wrong"
+                 : "the file " + quote_file_name(part.name.substr(1)) + " has changed: its checksum is wrong";
   else if (!knows_parts())
     fault_ = decode_snapshot_list(std::exchange(list_, {}), of_.size, parts_);
 }
@@ -73,7 +76,8 @@ void snapshot_check::seek(std::uint64_t offset, std::uint32_t checksum) noexcept
 }
 
 std::size_t snapshot_check::part_at(std::uint64_t offset) const noexcept {
-  const auto found = std::ranges::partition_point(parts_, [offset](const snapshot_part& each) { return each.end() <= offset; });
+  const auto found =
+      std::ranges::partition_point(parts_, [offset](const snapshot_part& each) { return each.end() <= offset; });
   return static_cast<std::size_t>(found - parts_.begin());
 }
 

@@ -9,8 +9,6 @@
 #include "replication/machines/jobs.hpp"
 #include "replication/machines/snapshot_list.hpp"
 
-
-
 namespace artillery::replication::machines {
 
 /// Verifies a snapshot while its bytes pass, and splits them into its parts. The bytes may come from anywhere.

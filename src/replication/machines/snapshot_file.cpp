@@ -26,7 +26,8 @@ std::optional<stored_snapshot> decode_reference(const position& at, const bytes&
   stored_snapshot found{{at, in.take<std::uint64_t>(), in.take<std::uint32_t>(), true}};
   found.linked_bytes = in.take<std::uint64_t>();
   found.root = as_text(in.take_sized(reference_size_max));
-  if (file.text() != as_text(encode_reference(found)) || !is_root(found.root) || found.linked_bytes >= found.info.size) return std::nullopt;
+  if (file.text() != as_text(encode_reference(found)) || !is_root(found.root) || found.linked_bytes >= found.info.size)
+    return std::nullopt;
   return found;
 }
 
@@ -41,7 +42,8 @@ std::optional<stored_snapshot> find_snapshot(files& folder, const std::string& n
   try {
     std::uint16_t format = 0;
     const std::optional<position> at = read_file_header(folder, name, snapshot_magic, &format);
-    if (at && format == folder_format) return decode_reference(*at, read_file_part(folder, name, 0, reference_size_max));
+    if (at && format == folder_format)
+      return decode_reference(*at, read_file_part(folder, name, 0, reference_size_max));
     const std::uint64_t size = read_file_size(folder, name);
     if (!at || size < file_header_size + snapshot_trailer_size) return std::nullopt;
     const bytes trailer = read_file_part(folder, name, size - snapshot_trailer_size, snapshot_trailer_size);
@@ -84,8 +86,9 @@ bytes read_snapshot_part(files& folder, const std::string& name, std::uint64_t o
 
 job_failure damaged_snapshot(const files& folder, const std::string& name, const std::string& fault) {
   return {errc::damaged_data, "the snapshot " + folder.path_of(name) + " is cut, damaged or missing, and is not used" +
-      (fault.empty() ? "" : ": " + fault) + ". Check the disk" + (is_root(name) ? ", and that nothing changes the files of a snapshot" : "") +
-      ". If no node has a complete machine, restore a backup"};
+                                  (fault.empty() ? "" : ": " + fault) + ". Check the disk" +
+                                  (is_root(name) ? ", and that nothing changes the files of a snapshot" : "") +
+                                  ". If no node has a complete machine, restore a backup"};
 }
 
 }  // namespace artillery::replication::machines

@@ -6,8 +6,6 @@
 
 #include "base/codec/cursor.hpp"
 
-
-
 namespace artillery::replication::machines {
 
 namespace {
@@ -16,7 +14,8 @@ namespace {
 const char* fault_of_name(std::string_view name, std::span<const snapshot_part> earlier) {
   const std::string_view parent = name.substr(0, name.rfind('/'));
   const std::string_view own = name.substr(parent.size() + 1);
-  const auto found = std::ranges::partition_point(earlier, [&](const snapshot_part& each) { return each.name < parent; });
+  const auto found =
+      std::ranges::partition_point(earlier, [&](const snapshot_part& each) { return each.name < parent; });
   const bool has_parent = found != earlier.end() && found->name == parent && found->is_folder;
   if (!has_parent || own.empty() || own == "." || own == ".." || own.find('\0') != std::string_view::npos)
     return "is not inside the snapshot's folder";
@@ -25,7 +24,8 @@ const char* fault_of_name(std::string_view name, std::span<const snapshot_part> 
 
 }  // namespace
 
-std::vector<std::byte> encode_snapshot_list(const position& at, const snapshot_part& stream, const std::vector<snapshot_part>& listed) {
+std::vector<std::byte> encode_snapshot_list(const position& at, const snapshot_part& stream,
+                                            const std::vector<snapshot_part>& listed) {
   std::vector<std::byte> list = encode_file_header(snapshot_magic, at, folder_format);
   detail::writer out{list};
   out.put(std::uint64_t{0}).put_varint(stream.size).put(stream.checksum);

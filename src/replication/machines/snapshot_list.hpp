@@ -38,9 +38,11 @@ inline constexpr std::size_t listed_files_max = 200'000;
 inline constexpr std::size_t listed_name_size_max = 1024;
 
 /// `listed`: the content of `part_names::folder`.
-[[nodiscard]] std::vector<std::byte> encode_snapshot_list(const position& at, const snapshot_part& stream, const std::vector<snapshot_part>& listed);
+[[nodiscard]] std::vector<std::byte> encode_snapshot_list(const position& at, const snapshot_part& stream,
+                                                          const std::vector<snapshot_part>& listed);
 /// Appends all parts after the list itself, which `parts` must hold. Returns what is wrong, or an empty text.
-[[nodiscard]] std::string decode_snapshot_list(bytes_view list, std::uint64_t snapshot_size, std::vector<snapshot_part>& parts);
+[[nodiscard]] std::string decode_snapshot_list(bytes_view list, std::uint64_t snapshot_size,
+                                               std::vector<snapshot_part>& parts);
 /// Returns the name in quotes, without control characters.
 [[nodiscard]] std::string quote_file_name(std::string_view name);
 

@@ -9,8 +9,6 @@
 #include "base/codec/cursor.hpp"
 #include "replication/machines/mutant.hpp"
 
-
-
 namespace artillery::replication::machines {
 
 snapshot_output::snapshot_output(files& folder, const position& at, std::function<void(std::uint64_t)> expect_room)
@@ -67,7 +65,9 @@ void snapshot_output::finish_folder(const snapshot_part& stream, const progress_
     if (name.size() > top.size() + 1 + listed_name_size_max)
       refuse(name, "has a name of more than " + std::to_string(listed_name_size_max) + " bytes. Shorten it");
     const bool is_folder = facts.what == kind::folder;
-    if (name != top) listed.push_back({name.substr(root_.size()), facts.size, is_folder ? 0 : checksum_of(name, facts, progress), is_folder});
+    if (name != top)
+      listed.push_back(
+          {name.substr(root_.size()), facts.size, is_folder ? 0 : checksum_of(name, facts, progress), is_folder});
     if (listed.size() > listed_files_max)
       refuse(top, "has more than " + std::to_string(listed_files_max) + " files. Use larger files");
     if (!mutant(log_mutation::folder_is_not_synced)) folder_.sync(name);
@@ -87,7 +87,8 @@ void snapshot_output::finish_folder(const snapshot_part& stream, const progress_
   write_snapshot_reference(folder_, snapshot_names::writing, made);
 }
 
-std::uint32_t snapshot_output::checksum_of(const std::string& name, const file_facts& facts, const progress_hook& progress) {
+std::uint32_t snapshot_output::checksum_of(const std::string& name, const file_facts& facts,
+                                           const progress_hook& progress) {
   static_assert(unsynced_bytes_max % pass_chunk_size == 0);
   buffer_.resize(static_cast<std::size_t>(std::min<std::uint64_t>(pass_chunk_size, facts.size)));
   std::uint32_t checksum = 0;
@@ -98,7 +99,8 @@ std::uint32_t snapshot_output::checksum_of(const std::string& name, const file_f
     offset += count;
     if (offset % unsynced_bytes_max == 0) folder_.write_back(name, offset);
   }
-  if (const file_facts now = folder_.examine(name); offset != facts.size || now.size != facts.size || now.stamp != facts.stamp)
+  if (const file_facts now = folder_.examine(name);
+      offset != facts.size || now.size != facts.size || now.stamp != facts.stamp)
     refuse(name, "has changed after write_snapshot. Link only files that never change, and copy the others");
   return checksum;
 }

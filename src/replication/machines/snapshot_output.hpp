@@ -10,8 +10,6 @@
 #include "replication/machines/snapshot_file.hpp"
 #include "replication/machines/snapshot_list.hpp"
 
-
-
 namespace artillery::replication::machines {
 
 /// Writes the snapshot `snapshot_names::writing`.
@@ -31,7 +29,8 @@ public:
 
 private:
   void finish_folder(const snapshot_part& stream, const progress_hook& progress);
-  [[nodiscard]] std::uint32_t checksum_of(const std::string& name, const file_facts& facts, const progress_hook& progress);
+  [[nodiscard]] std::uint32_t checksum_of(const std::string& name, const file_facts& facts,
+                                          const progress_hook& progress);
   [[noreturn]] void refuse(const std::string& name, const std::string& fault) const;
 
   files& folder_;

@@ -10,8 +10,6 @@
 #include "base/codec/cursor.hpp"
 #include "replication/machines/snapshot_source.hpp"
 
-
-
 namespace artillery::replication::machines {
 
 namespace {
@@ -53,11 +51,13 @@ void snapshot_receiver::find_sync_point() {
   const std::uint64_t count = read_file_size(folder_, snapshot_names::progress) / progress_record_size;
   for (std::uint64_t number = count; number > 0 && number + 2 > count; --number) {
     const std::uint64_t end = number * progress_record_size;
-    const bytes encoded = read_file_part(folder_, snapshot_names::progress, end - progress_record_size, progress_record_size);
+    const bytes encoded =
+        read_file_part(folder_, snapshot_names::progress, end - progress_record_size, progress_record_size);
     detail::reader in{encoded};
     partial_snapshot found;
     snapshot_info& of = found.of;
-    for (std::uint64_t* field : {&of.at.log, &of.at.epoch, &of.at.index, &of.size, &found.offset}) *field = in.take<std::uint64_t>();
+    for (std::uint64_t* field : {&of.at.log, &of.at.epoch, &of.at.index, &of.size, &found.offset})
+      *field = in.take<std::uint64_t>();
     of.checksum = in.take<std::uint32_t>();
     of.has_files = in.take<bool>();
     const auto checksum = in.take<std::uint32_t>();
@@ -74,9 +74,11 @@ void snapshot_receiver::find_sync_point() {
 }
 
 void snapshot_receiver::write(const disk::write_piece& piece, const progress_hook& progress) {
-  if (piece.offset != 0 && (now_.partial != partial_snapshot{piece.of, piece.offset} || piece.offset == piece.of.size)) {
-    throw job_failure{errc::invalid_argument, "the piece at byte " + std::to_string(piece.offset) + " does not continue " +
-        folder_.path_of(snapshot_names::receiving) + ". The missing part is fetched again"};
+  if (piece.offset != 0 &&
+      (now_.partial != partial_snapshot{piece.of, piece.offset} || piece.offset == piece.of.size)) {
+    throw job_failure{errc::invalid_argument, "the piece at byte " + std::to_string(piece.offset) +
+                                                  " does not continue " + folder_.path_of(snapshot_names::receiving) +
+                                                  ". The missing part is fetched again"};
   }
   try {
     if (piece.offset == 0)
@@ -93,7 +95,8 @@ void snapshot_receiver::write(const disk::write_piece& piece, const progress_hoo
 /// What was written since the last sync is written again: after a failed sync, it may never reach the disk.
 void snapshot_receiver::handle_failure(const progress_hook& progress) {
   const std::error_code error = current_file_failure().code();
-  const bool is_lost = error == errc::damaged_data || error == errc::invalid_argument || error == std::errc::no_such_file_or_directory;
+  const bool is_lost =
+      error == errc::damaged_data || error == errc::invalid_argument || error == std::errc::no_such_file_or_directory;
   check_ = {};
   if (now_.partial && synced_.offset != 0 && !is_lost && error != std::errc::no_space_on_device) {
     now_.partial->offset = synced_.offset;
@@ -144,7 +147,9 @@ void snapshot_receiver::resume(const snapshot_info& of) {
     const std::string name = now_.root + part.name;
     const file_facts facts = folder_.examine(name);
     if (facts.size < kept || facts.is_linked)
-      throw job_failure{errc::invalid_argument, quote_file_name(folder_.path_of(name)) + " has changed since it was received. The snapshot is fetched again"};
+      throw job_failure{
+          errc::invalid_argument,
+          quote_file_name(folder_.path_of(name)) + " has changed since it was received. The snapshot is fetched again"};
     folder_.truncate(name, kept);
   }
   expect_room();
@@ -156,7 +161,9 @@ void snapshot_receiver::add(bytes_view data, const progress_hook& progress) {
     store(part, offset, next);
   });
   if (!check_.fault().empty()) {
-    throw job_failure{errc::damaged_data, "the received snapshot " + folder_.path_of(now_.root) + " is damaged, and is fetched again: " + check_.fault() + ". Check the disk of its sender"};
+    throw job_failure{errc::damaged_data, "the received snapshot " + folder_.path_of(now_.root) +
+                                              " is damaged, and is fetched again: " + check_.fault() +
+                                              ". Check the disk of its sender"};
   }
   now_.partial = {check_.of(), check_.offset()};
   if (check_.is_complete() || check_.offset() - synced_.offset > sync_interval_of(check_.of())) sync(progress);
@@ -173,7 +180,8 @@ void snapshot_receiver::store(const snapshot_part& part, std::uint64_t offset, b
   if (end != part.size) return;
   const file_facts facts = folder_.examine(name);
   if (facts.size != part.size)
-    throw job_failure{errc::invalid_argument, "another program has changed " + quote_file_name(folder_.path_of(name)) + ". The snapshot is fetched again"};
+    throw job_failure{errc::invalid_argument, "another program has changed " + quote_file_name(folder_.path_of(name)) +
+                                                  ". The snapshot is fetched again"};
   if (now_.stamp) *now_.stamp += facts.stamp;
 }
 
@@ -200,8 +208,10 @@ void snapshot_receiver::expect_room() {
   const std::uint64_t margin = std::min(left / 16, std::uint64_t{256} << 20U);
   const std::optional<std::uint64_t> room = folder_.free_space();
   if (!room || (*room >= left && *room - left >= margin)) return;
-  throw job_failure{std::make_error_code(std::errc::no_space_on_device), "too little space for " + folder_.path_of(snapshot_names::receiving) + ": it needs " +
-      std::to_string(left + margin) + " more bytes, but " + std::to_string(*room) + " are free. Free space on that disk (df), or enlarge it"};
+  throw job_failure{std::make_error_code(std::errc::no_space_on_device),
+                    "too little space for " + folder_.path_of(snapshot_names::receiving) + ": it needs " +
+                        std::to_string(left + margin) + " more bytes, but " + std::to_string(*room) +
+                        " are free. Free space on that disk (df), or enlarge it"};
 }
 
 }  // namespace artillery::replication::machines

@@ -9,12 +9,10 @@
 #include "replication/machines/snapshot_check.hpp"
 #include "replication/machines/snapshot_file.hpp"
 
-
-
 namespace artillery::replication::machines {
 
-/// Stores the pieces of `snapshot_names::receiving` in their final files. After a crash or an error, it continues at its
-/// last sync.
+/// Stores the pieces of `snapshot_names::receiving` in their final files. After a crash or an error, it continues at
+/// its last sync.
 class snapshot_receiver {
 public:
   struct status {

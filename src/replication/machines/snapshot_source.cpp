@@ -3,9 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-
-
-
 namespace artillery::replication::machines {
 
 void read_snapshot_list(files& folder, const std::string& root, std::uint64_t end, snapshot_check& check) {
@@ -17,7 +14,8 @@ void read_snapshot_list(files& folder, const std::string& root, std::uint64_t en
   if (!check.fault().empty()) throw damaged_snapshot(folder, root, check.fault());
 }
 
-snapshot_source::snapshot_source(files& folder, const stored_snapshot& stored) : folder_{folder}, root_{stored.root}, check_{stored.info} {
+snapshot_source::snapshot_source(files& folder, const stored_snapshot& stored)
+    : folder_{folder}, root_{stored.root}, check_{stored.info} {
   read_snapshot_list(folder_, root_, stored.info.size, check_);
   check_.seek(0, 0);
 }
@@ -65,7 +63,8 @@ file_facts snapshot_source::expect_part(const snapshot_part& part) {
   if (!check_.of().has_files) return facts;
   if (facts.what == kind::missing) refuse(part.name, "is missing");
   if (facts.what == kind::other) refuse(part.name, "is a symbolic link or a special file");
-  if ((facts.what == kind::folder) != part.is_folder || facts.size != part.size) refuse(part.name, "has changed its size or type");
+  if ((facts.what == kind::folder) != part.is_folder || facts.size != part.size)
+    refuse(part.name, "has changed its size or type");
   return facts;
 }
 
@@ -76,7 +75,8 @@ void snapshot_source::read_part(const snapshot_part& part, std::uint64_t offset,
 }
 
 void snapshot_source::refuse(const std::string& part, const char* fault) const {
-  throw damaged_snapshot(folder_, root_, part.empty() ? "" : "the file " + quote_file_name(part.substr(1)) + ' ' + fault);
+  throw damaged_snapshot(folder_, root_,
+                         part.empty() ? "" : "the file " + quote_file_name(part.substr(1)) + ' ' + fault);
 }
 
 }  // namespace artillery::replication::machines

@@ -10,8 +10,6 @@
 #include "replication/machines/snapshot_check.hpp"
 #include "replication/machines/snapshot_file.hpp"
 
-
-
 namespace artillery::replication::machines {
 
 /// Reads a stored snapshot as one sequence of bytes. All functions throw `damaged_snapshot`.
@@ -20,8 +18,8 @@ public:
   /// Reads the list of files.
   snapshot_source(files& folder, const stored_snapshot& stored);
 
-  /// Returns fewer bytes only at the end. Verifies the snapshot as far as it was read without a gap. Otherwise a node would
-  /// offer a damaged snapshot again and again.
+  /// Returns fewer bytes only at the end. Verifies the snapshot as far as it was read without a gap. Otherwise a node
+  /// would offer a damaged snapshot again and again.
   [[nodiscard]] bytes read(std::uint64_t offset, std::size_t bytes_max);
   /// Checks that exactly the listed files exist. Reads them all, unless they still have the `verified_stamp`.
   void verify(std::optional<std::uint64_t> verified_stamp, const progress_hook& progress);

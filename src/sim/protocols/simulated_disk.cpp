@@ -202,7 +202,8 @@ std::error_code simulated_log_files::make_durable(const std::string& name) {
   }
   disk_.largest_sync_ = std::max(disk_.largest_sync_, synced.seen.size() - synced.clean);
   const std::size_t slash = name.rfind('/');
-  const bool awaits_folder = !synced.has_durable_name && slash != std::string::npos && disk_.files.contains(name.substr(0, slash));
+  const bool awaits_folder =
+      !synced.has_durable_name && slash != std::string::npos && disk_.files.contains(name.substr(0, slash));
   synced.write_back();
   synced.has_durable_name = !awaits_folder;
   if (!synced.is_folder) return {};

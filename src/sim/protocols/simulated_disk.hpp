@@ -120,7 +120,10 @@ public:
   std::error_code list_folder(const std::string& name, std::vector<std::string>& into) override;
   std::error_code make_folder(const std::string& name) override;
   std::error_code unlink(const std::string& name) override;
-  std::error_code write_back(const std::string& /*name*/, std::uint64_t /*end*/, std::uint64_t /*pending_max*/) override { return {}; }
+  std::error_code write_back(const std::string& /*name*/, std::uint64_t /*end*/,
+                             std::uint64_t /*pending_max*/) override {
+    return {};
+  }
   [[nodiscard]] std::string path_of(const std::string& name) const override { return name; }
 
   std::error_code list(std::vector<file>& into) override;

@@ -18,18 +18,26 @@ namespace {
 using tree = std::map<std::string, std::string>;
 
 tree sample_tree(std::size_t size = 300) {
-  return {{"", "folder"}, {"/a", "folder"}, {"/a.log", patterned(size)}, {"/a/b", "folder"},
-          {"/a/b/table", patterned(size / 2)}, {"/a/empty", ""}, {"/y", "folder"}, {"/z", ""}};
+  return {{"", "folder"},
+          {"/a", "folder"},
+          {"/a.log", patterned(size)},
+          {"/a/b", "folder"},
+          {"/a/b/table", patterned(size / 2)},
+          {"/a/empty", ""},
+          {"/y", "folder"},
+          {"/z", ""}};
 }
 
 void write_tree(files& to, const std::string& path, const tree& content) {
-  for (const auto& [name, text] : content) text == "folder" ? to.make_folder(path + name) : to.append(path + name, as_bytes(text));
+  for (const auto& [name, text] : content)
+    text == "folder" ? to.make_folder(path + name) : to.append(path + name, as_bytes(text));
 }
 
 tree read_tree(files& from, const std::string& path) {
   tree found;
   walk_tree(from, path, [&](const std::string& name, const file_facts& facts) {
-    found[name.substr(path.size())] = facts.what == file_facts::kind::folder ? "folder" : read_file_part(from, name, 0, facts.size).text();
+    found[name.substr(path.size())] =
+        facts.what == file_facts::kind::folder ? "folder" : read_file_part(from, name, 0, facts.size).text();
   });
   return found;
 }
@@ -55,11 +63,14 @@ struct tree_node : sample_folder {
   disk_result fetch(tree_node& from, std::size_t piece_size, std::uint64_t end = UINT64_MAX) {
     const snapshot_info of = from.stored().snapshot.value();
     disk_result last = worker->run(disk::read{});
-    for (std::uint64_t at = last.stored.partial.value_or(partial_snapshot{}).offset; at < std::min(end, of.size) && !last.error; at += piece_size)
+    for (std::uint64_t at = last.stored.partial.value_or(partial_snapshot{}).offset;
+         at < std::min(end, of.size) && !last.error; at += piece_size)
       last = worker->run(disk::write_piece{of, at, from.run(disk::read_piece{at, piece_size}).piece});
     return last.error || end < of.size ? last : worker->run(disk::accept_received{});
   }
-  machine_result load() { return calls.run({.what = machine_job::kind::load_snapshot, .verified_stamp = stored().verified_stamp}); }
+  machine_result load() {
+    return calls.run({.what = machine_job::kind::load_snapshot, .verified_stamp = stored().verified_stamp});
+  }
   void require_state_of(const tree_node& other) {
     REQUIRE(load().problem == "");
     REQUIRE((content == other.content && machine.text == other.machine.text));
@@ -73,7 +84,8 @@ struct tree_node : sample_folder {
 
 /// A node with real files, whose machine has the folder "engine".
 struct real_tree_node {
-  explicit real_tree_node(bool is_temporary) : folder{is_temporary ? temporary_files(scratch.path()) : folder_files(scratch.file("machine"))} {
+  explicit real_tree_node(bool is_temporary)
+      : folder{is_temporary ? temporary_files(scratch.path()) : folder_files(scratch.file("machine"))} {
     succeed(worker, disk::open{});
     machine.on_write = [this](snapshot_writer& out) {
       out.write_text(machine.text);
@@ -230,11 +242,14 @@ TEST_CASE("a receiver finds damage at any byte of a folder", "[machines][one_thr
 }
 
 TEST_CASE("a name that leaves the folder or repeats is refused from a peer and from a backup", "[machines]") {
-  const std::string name = GENERATE("..", "../x", "/x", "a/..", "a/../../x", "a//x", "a/.", "a/", "", "a", "a.log", "a.log/x", "b/x");
-  const auto list = encode_snapshot_list(after(9), {}, {{"/files/a", 0, 0, true}, {"/files/a.log"}, {"/files/" + name}});
+  const std::string name =
+      GENERATE("..", "../x", "/x", "a/..", "a/../../x", "a//x", "a/.", "a/", "", "a", "a.log", "a.log/x", "b/x");
+  const auto list =
+      encode_snapshot_list(after(9), {}, {{"/files/a", 0, 0, true}, {"/files/a.log"}, {"/files/" + name}});
   const snapshot_info of{after(9), list.size(), detail::crc32c(list), true};
   tree_node to;
-  CHECK_THAT(to.worker->run(disk::write_piece{of, 0, bytes::copy(list)}).problem, Catch::Contains("name '" + name + "'"));
+  CHECK_THAT(to.worker->run(disk::write_piece{of, 0, bytes::copy(list)}).problem,
+             Catch::Contains("name '" + name + "'"));
   CHECK(to.folder.names().empty());
 
   std::vector<std::byte> group{std::byte{3}};
@@ -285,7 +300,8 @@ TEST_CASE("hard links reach another node without a copy, and outlast their snaps
   const stored_state written = succeed(from.worker, disk::accept_written{}).stored;
   CHECK(written.linked_bytes == 900'000);
   for (std::uint64_t at = 0; at < written.snapshot.value().size; at += 400'000)
-    succeed(to.worker, disk::write_piece{*written.snapshot, at, succeed(from.worker, disk::read_piece{at, 400'000}).piece});
+    succeed(to.worker,
+            disk::write_piece{*written.snapshot, at, succeed(from.worker, disk::read_piece{at, 400'000}).piece});
   succeed(to.worker, disk::accept_received{});
   CHECK(to.calls.run(loading()).linked_bytes == 900'000);
   CHECK((to.machine.text == from.machine.text));

@@ -15,7 +15,10 @@ logs::disk_result open_after_power_cut(const machine& at) {
   simulated_files copy = at.directory.entries.files;
   copy.power_cut();
   copy.set_capacity(std::nullopt);
-  return logs::disk_worker{copy, at.log.config}.run(logs::disk::open{});
+  logs::disk_worker worker{copy, at.log.config};
+  logs::disk_result opened = worker.run(logs::disk::open{});
+  const bool has_folder = opened.stored.snapshot && opened.stored.snapshot->has_files;
+  return has_folder && opened.problem.empty() ? worker.run(logs::disk::read_piece{0, SIZE_MAX}) : opened;
 }
 
 /// Returns the newest entry in the synced state or the snapshot.

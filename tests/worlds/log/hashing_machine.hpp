@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "artillery/replication/state_machine.hpp"
+#include "worlds/log/state_folder.hpp"
 #include "worlds/nodes/machine.hpp"
 
 namespace artillery::sim {
@@ -44,6 +45,8 @@ public:
   std::uint64_t last_applied() override { return state_.index; }
   void write_snapshot(replication::snapshot_writer& out) override {
     out.write_text(std::to_string(state_.hash) + ' ' + std::to_string(state_.flaw));
+    if (on_.log.uses_folder)
+      write_state_folder(on_.directory.entries.files, out.folder(), std::to_string(state_.index));
     if (on_.log.resumes_applying) out.resume_applying();
     throw_if_ill();
     out.write_text(std::string(500, ' '));  // for several pieces
@@ -52,6 +55,9 @@ public:
     load_half(index);
     throw_if_ill();
     const std::string text = in.read_text();
+    // A bad folder leaves a wrong state, which the checks find.
+    if (!in.folder().empty() && !has_state_folder(on_.directory.entries.files, in.folder(), std::to_string(index)))
+      return;
     store({index, std::stoull(text), std::stoull(text.substr(text.find(' ')))});
   }
   bool sync() override {

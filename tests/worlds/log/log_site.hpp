@@ -72,6 +72,7 @@ struct log_settings {
   bool digest_reports_progress = false;
   duration digest_takes{};
   std::uint64_t digest_version = 0;
+  bool uses_folder = false;  ///< in its snapshots
   bool stores_history = false;
   recovery_kind recovery = recovery_kind::none;
 };

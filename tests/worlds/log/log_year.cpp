@@ -42,6 +42,9 @@ void log_year::begin() {
   }
   if (machines_.empty()) return;
   digests_.draw_settings();
+  if (detail::random of_folders{world_.seed_for("folders")}; of_folders.chance(1, 2)) {
+    for (machine* each : machines_) each->log.uses_folder = of_folders.chance(3, 4);
+  }
   detail::random of_recovery{world_.seed_for("recovery")};
   for (machine* each : machines_) each->log.recovery = static_cast<recovery_kind>(of_recovery.below(3));
   leaders_.begin(machines_);
@@ -160,8 +163,8 @@ void log_year::damage(machine& at) {
   kept.is_damaged = true;
   for (const std::string& name : kept.files.names()) {
     const std::uint64_t size = kept.files.size(name);
-    if (size > 0 && random_.chance(1, name.starts_with("snapshot") ? 1 : 8))
-      kept.files.damage(name, random_.below(size));
+    const bool is_state = at.log.uses_folder ? name.ends_with("/current") : name.starts_with("snapshot");
+    if (size > 0 && random_.chance(1, is_state ? 1 : 8)) kept.files.damage(name, random_.below(size));
   }
 }
 

@@ -52,7 +52,8 @@ struct log_threads::workers {
   }
 
   void deliver(ticket which, disk_result result) const {
-    results->put([which, kept = std::move(result)](log_core& to, const log_context& at) { to.finished(which, kept, at); });
+    results->put(
+        [which, kept = std::move(result)](log_core& to, const log_context& at) { to.finished(which, kept, at); });
   }
   void deliver(machine_result result) const {
     results->put(

@@ -151,7 +151,8 @@ disk_problem backup_reader::read_group(log_group_sink& groups, bool& is_last) {
     if (!groups.has_ended()) {
       if (groups.take(bytes::copy(group->items))) return {};
       if (groups.fault().empty()) return damaged();
-      return {errc::damaged_data, "the snapshot in the backup " + path_ + " is damaged: " + groups.fault() + ". Use another backup"};
+      return {errc::damaged_data,
+              "the snapshot in the backup " + path_ + " is damaged: " + groups.fault() + ". Use another backup"};
     }
   }
   is_last = has_ended_;
