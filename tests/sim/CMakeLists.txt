@@ -14,7 +14,7 @@ endif()
 add_subdirectory(study)
 artillery_test(log_scenario_tests TIER system
   SOURCES log_adoption_test.cpp
-    log_copies_test.cpp log_eviction_test.cpp log_parts_test.cpp log_recovery_test.cpp log_scenarios_test.cpp log_wrong_states_test.cpp
+    log_copies_test.cpp log_eviction_test.cpp log_parts_test.cpp log_recovery_test.cpp log_scenarios_test.cpp log_transfer_test.cpp log_wrong_states_test.cpp
     log_terms_test.cpp
     log_digests_test.cpp
     resize_scenarios_test.cpp fixed_work_test.cpp

@@ -1,6 +1,8 @@
 // Parts of the log's core, in situations that simulated nodes reach rarely or never.
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -29,7 +31,7 @@ struct noted_effects : log_effects {
     last_job = std::move(job);
   }
   void run(machine_job /*job*/) override {}
-  void reply(std::uint64_t /*caller*/, bytes /*answer*/) override {}
+  void reply(std::uint64_t /*caller*/, bytes answer) override { last_reply = decode_peer_message(answer).value(); }
   void submitted(ticket request, std::error_code error, submit_result result) override {
     errors[request] = error;
     problem = result.problem;
@@ -58,6 +60,7 @@ struct noted_effects : log_effects {
   ticket last = 0;
   time_point wakes_at = time_point::max();
   disk_job last_job;
+  peer_message last_reply;
   std::vector<log_append> appends;
   std::map<ticket, std::error_code> errors;
   std::string problem;
@@ -274,6 +277,75 @@ TEST_CASE("a received snapshot that the machine has passed counts as loaded", "[
   log.flush(10, out.step());
   CHECK(machine.works());
   CHECK(std::holds_alternative<disk::mark_loaded>(out.last_job));
+}
+
+TEST_CASE("the pieces in flight fill a link of any speed, and keep its queue short", "[log]") {
+  using namespace std::chrono_literals;
+  const std::uint64_t rate = GENERATE(500U, 100'000U, 10'000'000U, 100'000'000U);
+  const duration round_trip = GENERATE(1ms, 40ms);
+  CAPTURE(rate, round_trip);
+  const auto time_for = [rate](std::uint64_t count) {
+    return duration{1s} * static_cast<duration::rep>(count) / static_cast<duration::rep>(rate);
+  };
+  const bytes content{std::string(1U << 20U, 'x')};
+  const std::uint64_t size = 60 * rate;
+  noted_effects out;
+  piece_window window;
+  std::deque<std::pair<time_point, piece_window::request>> link;
+  time_point free_at{};
+  duration queued_max{};
+  while (window.taken() < size) {
+    while (const auto next = window.next_request(size, out.step())) {
+      free_at = std::max(free_at, out.now + round_trip) + time_for(next->length);
+      queued_max = std::max(queued_max, free_at - out.now - round_trip);
+      link.emplace_back(free_at, *next);
+    }
+    const auto [arrives_at, asked] = link.at(0);
+    link.pop_front();
+    out.now = arrives_at;
+    const peer_message reply{.piece = content.slice(0, asked.length), .length = content.size()};
+    window.add(window.end_call(asked.call, reply, out.step()).value(), reply.piece);
+    while (window.take()) {
+    }
+  }
+  CHECK(out.now - time_point{} < 70s);
+  CHECK(queued_max < 250ms + 3 * time_for(4096));
+}
+
+TEST_CASE("a donor of release 0.3 is asked for one piece at a time, whose size it chooses", "[log]") {
+  noted_effects out;
+  piece_window window;
+  const peer_message reply{.piece = bytes{std::string(GENERATE(100U, 10'000U), 'x')}};
+  for (std::uint64_t i = 0; i < 5; ++i) {
+    const piece_window::request asked = window.next_request(1'000'000, out.step()).value();
+    CHECK(asked.offset == i * reply.piece.size());
+    CHECK(!window.next_request(1'000'000, out.step()));
+    window.add(window.end_call(asked.call, reply, out.step()).value(), reply.piece);
+  }
+}
+
+TEST_CASE("a receiver of release 0.3 gets no snapshot with a folder, and causes no further one", "[log]") {
+  noted_effects out;
+  local_log log;
+  applier machine;
+  out.start(log, machine, 10);
+  donor serving;
+  const auto ask = [&](const std::optional<snapshot_info>& held) {
+    stored_state stored = log.stored();
+    stored.snapshot = held;
+    log.finished(out.last, {.stored = stored}, out.step());
+    const machine_report own{.applied = 10, .offers = tag_of(held)};
+    serving.serve(1, {peer_message::kind::snapshot, {.is_of_0_3 = true}, 1}, own, snapshot_supply::on_request, log,
+                  out.step());
+    serving.flush(own, out.step());
+    if (serving.awaits(out.last)) serving.on_read(out.last, {.stored = stored, .piece = "x"}, own, out.step());
+    return out.last_reply.what;
+  };
+  CHECK(ask({}) == peer_message::kind::preparing);
+  CHECK(ask(snapshot_info{{1, 1, 8}, 100}) == peer_message::kind::snapshot);
+  CHECK(ask(snapshot_info{{1, 1, 9}, 100, 0, true}) == peer_message::kind::report);
+  CHECK(ask({}) == peer_message::kind::report);
+  CHECK(serving.problem().ends_with("cannot load one with a folder: upgrade it"));
 }
 
 TEST_CASE("writers do not wait for a node while it erases a snapshot", "[log]") {

@@ -60,7 +60,7 @@ artillery_world(nodes
     nodes/simulated_modules.cpp nodes/machine.cpp nodes/stored_keys.cpp
     log/log_leaders.cpp
     log/flush_check.cpp log/follower_checks.cpp log/log_checks.cpp log/log_process.cpp log/log_users.cpp log/log_workers.cpp log/log_year.cpp
-    log/adoption_story.cpp log/copy_checks.cpp log/log_operator.cpp
+    log/adoption_story.cpp log/copy_checks.cpp log/log_operator.cpp log/transfer_trial.cpp
     log/digest_trial.cpp log/slow_digests.cpp
   LINKS artillery_node artillery_sim_chain artillery_sim_discovery artillery_sim_membership)
 

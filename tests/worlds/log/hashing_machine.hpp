@@ -49,7 +49,7 @@ public:
       write_state_folder(on_.directory.entries.files, out.folder(), std::to_string(state_.index));
     if (on_.log.resumes_applying) out.resume_applying();
     throw_if_ill();
-    out.write_text(std::string(500, ' '));  // for several pieces
+    out.write_text(std::string(on_.log.snapshot_padding, ' '));
   }
   void load_snapshot(std::uint64_t index, replication::snapshot_reader& in) override {
     load_half(index);

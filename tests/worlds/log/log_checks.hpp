@@ -11,6 +11,7 @@
 #include "replication/log_format/window.hpp"
 #include "worlds/log/copy_checks.hpp"
 #include "worlds/log/term_checks.hpp"
+#include "worlds/log/transfer_checks.hpp"
 #include "worlds/nodes/health_checks.hpp"
 #include "worlds/nodes/node_checks.hpp"
 
@@ -68,6 +69,7 @@ public:
   [[nodiscard]] copy_checks& copies() noexcept { return copies_; }
   [[nodiscard]] term_checks& terms() noexcept { return terms_; }
   [[nodiscard]] outage_checks& outages() noexcept { return outages_; }
+  [[nodiscard]] transfer_checks& transfers() noexcept { return transfers_; }
   void finish();
   /// For a scenario that has made up a position which the chain lacks.
   void forget_suspects() noexcept { suspects_.clear(); }
@@ -101,6 +103,7 @@ private:
   outage_checks outages_{of_nodes_};
   copy_checks copies_{of_nodes_};
   term_checks terms_{of_nodes_};
+  transfer_checks transfers_{of_nodes_};
   progress newest_;
   std::map<std::uint64_t, hashed_state> adoptions_;  // by the id of their log
   pipeline_totals pipelined_;

@@ -258,6 +258,7 @@ void log_process::call(logs::ticket which, const endpoint& to, bytes request) {
 }
 
 void log_process::reply(std::uint64_t caller, bytes answer) {
+  checks_.transfers().on_reply(on_, answer, world_.now());
   node_.modules().with_replica(
       [caller, answer](replication::core& replica, const auto& step) { replica.reply(caller, answer, step); });
 }

@@ -63,10 +63,11 @@ struct log_settings {
                                  .apply_timeout = std::chrono::seconds{2},
                                  .snapshot_timeout = std::chrono::seconds{5},
                                  .digest_interval = 10};
-  bool adopts = false;           ///< the program calls `async_adopt` at its start
-  hashed_state imported{};       ///< its database; a state machine in memory reads it at such a start
-  bool resumes_applying = true;  ///< while it writes a snapshot
-  bool has_own_disk = false;     ///< its data outlasts the loss of the node's directory
+  bool adopts = false;                 ///< the program calls `async_adopt` at its start
+  hashed_state imported{};             ///< its database; a state machine in memory reads it at such a start
+  bool resumes_applying = true;        ///< while it writes a snapshot
+  bool has_own_disk = false;           ///< its data outlasts the loss of the node's directory
+  std::size_t snapshot_padding = 500;  ///< for several pieces
   bool has_digest = true;
   bool resumes_digests = false;
   bool digest_reports_progress = false;
@@ -80,7 +81,8 @@ struct log_settings {
 /// The present faults of a node's log. They may change at any time.
 struct log_ailments {
   duration entry_takes{};
-  duration snapshot_takes{};  ///< after its state is fixed
+  duration snapshot_takes{};         ///< after its state is fixed
+  bool snapshot_progresses = false;  ///< meanwhile
   duration disk_takes{};
   bool hangs = false;
   bool throws = false;          ///< in all functions that may block

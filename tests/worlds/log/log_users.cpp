@@ -146,6 +146,18 @@ log_users::outcome log_users::read(const machine& at, std::uint64_t from) {
   return into;
 }
 
+log_users::outcome log_users::snapshot(const machine& at) {
+  auto into = std::make_shared<outcome::element_type>();
+  log_at(at)->begin([](auto& core, auto request, const auto& step) { core.snapshot(request, step); },
+                    [this, &at, into, before = log_status_at(&at)](const log_answer& answer) {
+                      *into = answer;
+                      if (!answer.error && before.state == replication::machine_state::complete &&
+                          answer.result.index < before.applied)
+                        checks_.fail(at, "answers a request with an older snapshot");
+                    });
+  return into;
+}
+
 log_users::outcome log_users::trim(const machine& at, std::uint64_t before) {
   auto into = std::make_shared<outcome::element_type>();
   checks_.copies().on_trim(before);

@@ -42,6 +42,7 @@ public:
   outcome wait_applied(const machine& at, std::uint64_t index);
   outcome try_barrier(const machine& at);
   outcome read(const machine& at, std::uint64_t from);
+  outcome snapshot(const machine& at);
   outcome trim(const machine& at, std::uint64_t before);
   [[nodiscard]] const totals& succeeded() const noexcept { return succeeded_; }
 

@@ -72,6 +72,11 @@ void log_workers::perform(const logs::machine_job& job) {
   if (job.what == logs::machine_job::kind::digest) return digests_.finish(result);
   const log_input finish = [result](logs::log_core& core, const logs::log_context& at) { core.finished(result, at); };
   if (job.what != logs::machine_job::kind::write_snapshot) return deliver_(finish);
+  for (duration spent = 1s; on_.ailments.snapshot_progresses && spent < on_.ailments.snapshot_takes; spent += 1s) {
+    modules_.schedule(world_.now() + spent, [this, of = job.what] {
+      deliver_([of](logs::log_core& core, const logs::log_context& at) { core.machine_progressed(of, at.now); });
+    });
+  }
   modules_.schedule(after(on_.ailments.snapshot_takes, 100ms), [this, finish] { deliver_(finish); });
 }
 

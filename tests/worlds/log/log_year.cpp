@@ -9,6 +9,7 @@
 #include "artillery/error.hpp"
 #include "worlds/log/follower_checks.hpp"
 #include "worlds/log/log_operator.hpp"
+#include "worlds/log/transfer_trial.hpp"
 #include "worlds/nodes/node_operator.hpp"
 
 namespace artillery::sim {
@@ -130,6 +131,7 @@ void log_year::next_fault() {
   world_.note("kind of fault", kind);
   if (kind == 0) at.ailments.entry_takes = std::chrono::milliseconds{random_.below(300)};
   if (kind == 1) at.ailments.snapshot_takes = std::chrono::seconds{random_.below(8)};
+  if (kind == 1 && log_at(at) != nullptr) users_.snapshot(at);
   if (kind == 2) at.ailments.hangs = true;
   if (kind == 3) at.ailments.throws = true;
   if (kind == 4) at.ailments.throws_at = log_status_at(&at).applied + 3;
@@ -217,10 +219,15 @@ void log_year::settle(const std::function<void()>& await_chain) {
   has_load_ = false;
   leaders_.end_load();
   bool has_converged = false;
+  bool stages_transfer = options_.has(fault_family::crash);
   for (int round = 0; round < rounds_max; ++round) {
     if (converges()) {
       if (!std::exchange(has_converged, true) && check_followers(world_, cluster_, users_, machines_)) continue;
       if (leaders_.check_leader(options_.has(fault_family::pause))) continue;
+      if (std::exchange(stages_transfer, false) && transfer_trial{world_, cluster_, users_, machines_}.run_by_seed()) {
+        await_chain();
+        continue;
+      }
       check_rest();
       if (digests_.applies()) return digests_.run();
       return has_damage_ && random_.chance(1, 4) ? lose_all_states() : check_first_comparison();
@@ -306,9 +313,12 @@ void log_year::check_first_comparison() {
 void log_year::check_rest() {
   const auto is_small = [](const machine* each) {
     return each->log.kind == log_kind::alone ||
-           log_status_at(each).disk_bytes <= 2 * (each->log.config.kept_bytes + each->log.config.memory_bytes) + 2048;
+           log_status_at(each).disk_bytes <=
+               2 * (each->log.config.kept_bytes + each->log.config.memory_bytes) + 2048 +
+                   (each->log.kind == log_kind::in_memory ? 2 * each->log.snapshot_padding : 0);
   };
-  if (!std::ranges::all_of(machines_, is_small)) world_.run_for(10s);
+  // A donor waits 30 s for a receiver that has vanished.
+  for (int left = 4; left > 0 && !std::ranges::all_of(machines_, is_small); --left) world_.run_for(10s);
   for (const machine* each : machines_) {
     if (!is_small(each))
       cluster_.checks_of_log().fail(*each, "keeps " + std::to_string(log_status_at(each).disk_bytes) + " bytes");

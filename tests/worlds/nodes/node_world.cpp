@@ -8,6 +8,7 @@
 
 #include "worlds/log/adoption_story.hpp"
 #include "worlds/log/log_year.hpp"
+#include "worlds/log/transfer_trial.hpp"
 #include "worlds/nodes/node_load.hpp"
 #include "worlds/nodes/node_lock_user.hpp"
 #include "worlds/nodes/node_process.hpp"
@@ -28,6 +29,7 @@ constexpr std::array counted_steps{"starts",
                                    "leaves",
                                    "power_failures",
                                    "partitions",
+                                   "transfers_disturbed",
                                    "addresses_changed",
                                    "directories_lost",
                                    "votes_lost",
@@ -263,6 +265,7 @@ std::vector<log_settings> draw_logs(std::uint64_t seed, const std::vector<node_c
     all[i].has_digest = has_digests;
     all[i].stores_history = random.chance(1, 2);
   }
+  draw_transfers(seed, all);
   return all;
 }
 
