@@ -72,6 +72,7 @@ nav:
       - reference/backups.md
       - Recovery: reference/recovery.md
       - Leadership: reference/leadership.md
+      - Snapshots: reference/snapshots.md
       - Wrong state machines: reference/state-machine-checks.md
       - reference/redis.md
       - reference/bench.md
