@@ -255,7 +255,7 @@ TEST_CASE("a name that leaves the folder or repeats is refused from a peer and f
   std::vector<std::byte> group{std::byte{3}};
   detail::writer{group}.put(of.at.log).put(of.at.epoch).put(of.at.index).put(of.size).put(of.checksum).put_raw(list);
   log_import restore{window_after(9)};
-  CHECK_FALSE(restore.take(bytes::copy(group)));
+  CHECK_FALSE(restore.take(bytes::copy(group)).has_value());
   CHECK_THAT(restore.fault(), Catch::Contains("name '" + name + "'"));
 }
 
