@@ -73,6 +73,7 @@ nav:
       - Recovery: reference/recovery.md
       - Leadership: reference/leadership.md
       - Snapshots: reference/snapshots.md
+      - reference/followers.md
       - Wrong state machines: reference/state-machine-checks.md
       - reference/redis.md
       - reference/bench.md

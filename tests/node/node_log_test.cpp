@@ -18,8 +18,8 @@ public:
     REQUIRE(of.all.until([&] { return node_world::have_formed_chain({nodes_["a"], nodes_["b"], nodes_["c"]}); }));
   }
 
-  running_log& start(const std::string& name) {
-    nodes_[name] = &of.start(name, 3);
+  running_log& start(const std::string& name, std::size_t expect = 3) {
+    nodes_[name] = &of.start(name, expect);
     return logs_.try_emplace(name, of.all.context, node_of(name), small_log).first->second;
   }
   void kill(const std::string& name) {
@@ -90,6 +90,42 @@ TEST_CASE("a spare node gets a snapshot, follows the views, and becomes a copy",
   CHECK(nodes.of.all.until([&] { return nodes.node_of("d").status().replica.machine == machine_state::complete; }));
 }
 
+TEST_CASE("a follower gets a snapshot, and follows through a failover and its own restart", "[node][log]") {
+  nodes_with_logs nodes;
+  const std::string before = nodes.outgrow_journals();
+  running_log& follower = nodes.start("f", 0);
+  CHECK(follower.text() == before);
+  CHECK(follower.log->status().snapshots_loaded == 1);
+  CHECK(follower.log->status().is_follower);
+  CHECK(follower.submit("f").result().value.has_value());
+  nodes.kill("a");
+  const std::uint64_t index = nodes.at("b").submit("b").result().index;
+  CHECK(follower.wait_applied(index).result() == index);
+  CHECK(follower.machine.text() == before + "fb");
+  CHECK(nodes.of.all.until([&] { return follower.log->status().others.size() == 2; }));
+  CHECK(nodes.at("b").log->status().others.size() == 1);
+  nodes.kill("f");
+  CHECK(std::filesystem::exists(nodes.of.folder("f") + "/chain/machine/snapshot"));
+  CHECK(nodes.start("f", 0).text() == before + "fb");
+  CHECK(nodes.at("f").log->status().snapshot_bytes_received == 0);
+}
+
+TEST_CASE("a follower needs no state machine and no directory, and may get its log late", "[node][log]") {
+  node_world::world all;
+  running_log writer{all.context, *all.start(all.config(1)).node, {}, log_kind::alone};
+  node& client = *all.start(all.config(0)).node;
+  REQUIRE(all.until([&] { return client.chain().has_value(); }));
+  running_log follower{all.context, client, {}, log_kind::alone};
+  CHECK(follower.wait_applied(1, 0s).error() == errc::invalid_argument);
+  CHECK(follower.wait_applied(1, 1ms).error() == errc::timed_out);
+  const auto entries = follower.read(1);
+  const auto at_writer = writer.wait_applied(1);
+  writer.submit("a").result();
+  CHECK(entries.result().front().data.text() == "a");
+  CHECK(at_writer.result() == 1);
+  CHECK(running_log{all.context, client}.ended.error() == errc::already_running);
+}
+
 TEST_CASE("a node that sets its damaged data aside keeps the files of its log", "[node][log]") {
   nodes_with_logs nodes;
   const std::string before = nodes.outgrow_journals();
@@ -104,18 +140,20 @@ TEST_CASE("a node that sets its damaged data aside keeps the files of its log", 
 
 TEST_CASE("a log continues in a chain that its node has forced", "[node][log]") {
   nodes_with_logs nodes;
+  running_log& follower = nodes.start("f", 0);
   const std::string before = nodes.outgrow_journals();
   nodes.kill("b");
   nodes.kill("c");
   node& survivor = nodes.node_of("a");
   const auto is_alive = [](const membership::member& each) { return each.state == membership::member_state::alive; };
-  REQUIRE(nodes.of.all.until([&] { return std::ranges::count_if(survivor.members(), is_alive) == 1; }));
+  REQUIRE(nodes.of.all.until([&] { return std::ranges::count_if(survivor.members(), is_alive) == 2; }));
   const log_answer<forced_chain> forced{nodes.of.all.context};
   survivor.async_force_chain(forced);
   forced.result();
   running_log& fresh = nodes.start("d");
   nodes.at("a").submit("a").result();
   CHECK(fresh.text() == before + "a");
+  CHECK(follower.text() == before + "a");
 }
 
 TEST_CASE("a log may run before its node, which needs no directory", "[node][log]") {
@@ -128,11 +166,13 @@ TEST_CASE("a log may run before its node, which needs no directory", "[node][log
   CHECK(early.result().index == 1);
 }
 
-TEST_CASE("a log ends if its node has no replica, or cannot start", "[node][log]") {
+TEST_CASE("a log ends if its node has no chain, or cannot start", "[node][log]") {
   node_world::storing_nodes of;
-  running_log without{of.all.context, *of.start("a", 0).node};
+  node_config chainless = of.all.config(0);
+  chainless.needs_chain = false;
+  running_log without{of.all.context, *of.all.start(chainless).node};
   CHECK(without.ended.error() == errc::invalid_configuration);
-  CHECK_THAT(without.log->status().problem, Catch::Contains("`node_config::expect`"));
+  CHECK_THAT(without.log->status().problem, Catch::Contains("`node_config::needs_chain`"));
   CHECK_FALSE(without.log->try_barrier());
 
   std::filesystem::create_directories(of.folder("b") + "/restoring");

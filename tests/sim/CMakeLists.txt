@@ -16,7 +16,7 @@ artillery_test(log_scenario_tests TIER system
   SOURCES log_adoption_test.cpp
     log_copies_test.cpp log_eviction_test.cpp log_parts_test.cpp log_recovery_test.cpp log_scenarios_test.cpp log_transfer_test.cpp log_wrong_states_test.cpp
     log_terms_test.cpp
-    log_digests_test.cpp
+    log_digests_test.cpp log_followers_test.cpp
     resize_scenarios_test.cpp fixed_work_test.cpp
   LINKS artillery_sim_chains)
 artillery_test(watch_failover_tests TIER long SOURCES watch_failover_test.cpp LINKS artillery_sim_chain)

@@ -180,6 +180,7 @@ json log_report(const std::optional<artillery::replication::log_status>& log) {
   return {{"state", artillery::replication::to_string(log->state)},
           {"term", log->term},
           {"leader", log->leader ? json(artillery::to_string(*log->leader)) : json(nullptr)},
+          {"follower", log->is_follower},
           {"first", log->first},
           {"committed", log->committed},
           {"applied", log->applied},

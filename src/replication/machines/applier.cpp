@@ -370,6 +370,7 @@ void applier::describe(machine_report& into) const {
   into.digests = digests_;
   into.digest_version = digest_version_;
   if (is_stalled() || has_failed() || phase_ == phase::lacking || is_digest_stuck()) return;
+  into.has_blocking_digest = has_blocking_digest();
   into.hashes_at = hashing_ ? hashing_->index : 0;
   into.digest_millis = static_cast<std::uint64_t>(schedule_.cost() / std::chrono::milliseconds{1});
   into.offer = works() && has_tried_digest() ? digest_offer::ready : digest_offer::soon;

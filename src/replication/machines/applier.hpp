@@ -81,6 +81,7 @@ public:
     if (is_stalled()) return stall_;
     return is_digest_stuck() && outvoted_at_ == 0 ? hashing_->problem : failure_;
   }
+  [[nodiscard]] bool has_blocking_digest() const noexcept { return schedule_.pauses_entries(); }
   void describe(machine_report& into) const;
   void describe(log_status& into) const;
 

@@ -17,9 +17,9 @@ constexpr duration watch_interval = std::chrono::milliseconds{5};
 constexpr duration watch_retry_interval = std::chrono::milliseconds{100};
 
 /// Never 0, which release 0.3 sends.
-std::uint64_t mark_of_window(const window_bounds& window) noexcept {
+std::uint64_t mark_of_log(const window_bounds& window, const term_report& term) noexcept {
   detail::state_hash mark;
-  mark.add(window.kept_from);
+  mark.add(window.kept_from).add(window.adopted_at).add(term.number).add(term.has_ended);
   return mark.value() | 1U;
 }
 
@@ -32,7 +32,7 @@ bool change_watch::hold(std::uint64_t caller, const peer_message& request, time_
 }
 
 void change_watch::answer(const machine_report& own, const window_bounds& window, const log_step& step) {
-  const std::uint64_t mark = mark_of_window(window);
+  const std::uint64_t mark = mark_of_log(window, own.term);
   std::erase_if(held_, [&](const held_call& each) {
     if (own.last < each.what.index && mark == each.what.mark && !step.is_due(each.until)) return false;
     step.out.reply(each.caller, encode_peer_message({.from = own, .offset = mark}));
@@ -44,7 +44,7 @@ void change_watch::ask(const machine_report& own, const window_bounds& window, s
                        const peer_reports& peers, const log_step& step) {
   const member* const callee = own.checked_in == 0 ? nullptr : peers.last_complete(step.chain);
   if (callee == nullptr || (call_ != 0 && callee->id.node == callee_)) return;
-  const question next{newest + 1, mark_of_window(window)};
+  const question next{newest + 1, mark_of_log(window, own.term)};
   if (!step.is_due(asked_at_ + (next == asked_ ? watch_retry_interval : watch_interval))) return;
   call_ = step.next_ticket();
   callee_ = callee->id.node;
@@ -57,7 +57,7 @@ bool change_watch::call_ended(ticket which, const std::optional<peer_message>& r
                               const window_bounds& window) noexcept {
   if (which != call_) return false;
   call_ = 0;
-  return reply && reply->offset != 0 && reply->offset != mark_of_window(window);
+  return reply && reply->offset != 0 && reply->offset != mark_of_log(window, reply->from.term);
 }
 
 }  // namespace artillery::replication::machines

@@ -12,12 +12,13 @@ namespace artillery::replication::machines {
 /// A long poll. A node outside the view receives no commits, so it sends a report that one replica answers only after
 /// the next change. The answer is advisory: the node then reads the window. This class has both sides.
 ///
-/// In the request, `index` is the awaited entry. In request and reply, `offset` is a hash of the sender's other bounds.
+/// In the request, `index` is the awaited entry. In request and reply, `offset` is a hash of the sender's term and
+/// other bounds.
 class change_watch {
 public:
   /// Returns true if it has taken the request, and will reply.
   [[nodiscard]] bool hold(std::uint64_t caller, const peer_message& request, time_point now);
-  /// Returns true if the window may have changed in another way than by new entries.
+  /// Returns true if the window may have changed in another way than by new entries or a term.
   [[nodiscard]] bool call_ended(ticket which, const std::optional<peer_message>& reply,
                                 const window_bounds& window) noexcept;
   /// `newest`: the newest entry that this node knows of.

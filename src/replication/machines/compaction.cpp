@@ -55,6 +55,8 @@ void compaction::flush(file_demand demand, applier& machine, local_log& log, con
   // A node that never catches up must not fill this disk.
   const std::uint64_t kept = step.setup.config.kept_bytes;
   const std::uint64_t durable = base(machine, log, step.setup);
+  if (!is_short_of_space_ && !log.may_be_full())
+    demand.entries_from = std::min(demand.entries_from, demand.followers_from);
   if (log.stored().journal_bytes > step.setup.journal_bytes_max(snapshot.size)) demand.entries_from = UINT64_MAX;
   const bool gives_up = must_give_up(durable, log, step.setup);
   const bool may_replace = !demand.reads_snapshot || gives_up || mutant(log_mutation::replaces_sent_snapshot);
@@ -73,8 +75,8 @@ void compaction::flush(file_demand demand, applier& machine, local_log& log, con
   const std::uint64_t since_max = std::min(is_in_memory ? std::max(kept, snapshot.size) : kept / 2,
                                            std::max({room_ / 2, is_in_memory ? snapshot.size / 8 : 0, freed_min}));
   const bool is_due = durable < machine.applied() && (has_applied_lost || is_full || since >= since_max);
-  const bool is_asked =
-      demand.is_backup || (snapshot.at.index < demand.snapshot_from && demand.snapshot_from <= machine.applied());
+  const bool is_asked = demand.is_backup || demand.rewrites_snapshot ||
+                        (snapshot.at.index < demand.snapshot_from && demand.snapshot_from <= machine.applied());
   const bool wants_snapshot = (is_asked || (is_due && is_in_memory)) && machine.applied() > 0;
   if (!wants_snapshot && step.is_due(retries_at_)) problem_.clear();
   if (machine.is_idle() && wants_snapshot && (may_replace || snapshot.size == 0) && step.is_due(retries_at_)) {

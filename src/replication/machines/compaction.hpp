@@ -17,6 +17,8 @@ struct file_demand {
   bool keeps_snapshot = false;      ///< it is not erased
   bool reads_snapshot = false;      ///< nor is it replaced
   bool is_backup = false;
+  bool rewrites_snapshot = false;             ///< it may be damaged
+  std::uint64_t followers_from = UINT64_MAX;  ///< like `entries_from`, but only while the disk has space
 };
 
 /// Decides when the machine syncs or writes a snapshot, and what is deleted then (L5).

@@ -33,6 +33,8 @@ public:
                             const log_step& step) noexcept;
   /// Returns the time that a digest takes here; 0 if that is negligible.
   [[nodiscard]] duration cost() const noexcept { return cost_; }
+  /// Whether a digest delays the entries of this node noticeably.
+  [[nodiscard]] bool pauses_entries() const noexcept { return !resumes_ && cost_ > duration{}; }
 
 private:
   /// The newest multiple of `digest_interval` that the machine has reached between two digests.

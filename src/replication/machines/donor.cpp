@@ -41,7 +41,8 @@ void donor::serve(std::uint64_t caller, const peer_message& request, const machi
     step.out.report(
         log_level::warning,
         "another node found the snapshot of this one damaged, so it is written again. Check the disks of both");
-    log.distrust_snapshot();
+    // L13: the fault may be that of the follower, and must not cost a copy.
+    request.from.is_follower ? holds_.doubt(request.snapshot) : log.distrust_snapshot();
   } else if (serves && request.what == snapshot) {
     reply.what = serve_snapshot(caller, request, own, supply, log, step);
     if (reply.what == snapshot) return;

@@ -16,9 +16,6 @@ namespace artillery::replication::machines {
 /// them or wait for them.
 class follower_requests {
 public:
-  /// Whether a follower may cause a digest of this state machine. The entries of its own node wait meanwhile.
-  [[nodiscard]] static bool is_cheap(duration digest_pause) noexcept { return digest_pause <= digest_pause_max; }
-
   void note(const machine_report& from, time_point now) {
     requests_.erase(from.self.id.node);
     if ((from.needs == 0 && from.compares_from == machine_report::no_limit) || requests_.size() >= requests_max) return;
@@ -36,8 +33,9 @@ public:
     }
     return oldest;
   }
+  /// Whether a follower waits for a digest that delays no entry here.
   [[nodiscard]] bool wants_digest(const applier& machine) const {
-    if (requests_.empty() || machine.digests().empty()) return false;
+    if (requests_.empty() || machine.digests().empty() || machine.has_blocking_digest()) return false;
     const entry_range uncovered{machine.digests().back().index + 1, machine.applied()};
     return std::ranges::any_of(requests_, [&](const auto& each) {
       return uncovered.holds(each.second.compares_from) && each.second.digest_version == machine.digest_version();
@@ -47,7 +45,6 @@ public:
 private:
   static constexpr std::size_t requests_max = 1024;
   static constexpr duration lifetime = std::chrono::seconds{3};
-  static constexpr duration digest_pause_max = std::chrono::milliseconds{20};
 
   struct request {
     std::uint64_t needs = 0;

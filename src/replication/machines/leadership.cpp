@@ -36,6 +36,11 @@ std::string name_node_without_terms(const peer_reports& peers) {
 // --- the user's calls ---
 
 void leadership::lead(ticket request, const log_step& step) {
+  if (step.setup.is_follower) {
+    step.out.report(log_level::warning,
+                    "a follower cannot lead the log: call async_lead at a node with expect 1 or more");
+    return step.out.barrier_passed(request, errc::invalid_configuration, 0);
+  }
   if (candidates_.size() >= step.setup.config.waiting_max)
     return step.out.barrier_passed(request, errc::would_overflow, 0);
   candidates_.push_back(request);

@@ -194,7 +194,7 @@ std::optional<peer_message> log_core::receive(const bytes& encoded, const machin
   const bool is_ahead = chain_.epoch != 0 && message->from.checked_in > chain_.epoch;
   if (is_ahead && !are_of_one_chain(message->from.checked_in, chain_.epoch)) return std::nullopt;
   peers_.note(message->from, own, now);
-  leadership_.note(message->from);
+  if (!message->from.is_follower) leadership_.note(message->from);
   donor_.holds().note_report(message->from, now, setup_);
   if (message->from.is_follower) follower_requests_.note(message->from, now);
   // The first entry decides the kind of the log. That of a follower must not end the logs of the replicas.
@@ -359,12 +359,14 @@ void log_core::tend_copy(const log_step& step) {
   file_demand demand = donor_.holds().demand();
   demand.snapshot_from = std::max(demand.snapshot_from, snapshots_.wanted());
   demand.entries_from = peers_.oldest_needed(log_.stored().first);
+  demand.followers_from = follower_requests_.oldest_needed(log_.stored().first);
   demand.is_backup = holds_files_;
   // A full disk must get space for the entries that lead to the first comparison.
   const bool is_trusted = digests_.is_confirmed() || (log_.may_be_full() && !is_wrong());
   if (is_checked && is_trusted && !repair_.download().is_active() && applied() <= log_.end().index)
     compaction_.flush(demand, applier_, log_, step);
   digest_demand paced = digests_.demand();
+  if (follower_requests_.wants_digest(applier_)) paced.is_requested = true;
   if (pace_.released() < log_.end().index) paced.applies_to = std::min(paced.applies_to, pace_.released());
   applier_.flush(log_, step, paced);
   fitness_.judge_speed(applier_, follower_.newest(), peers_, chain_);

@@ -60,7 +60,7 @@ term_report take_term_report(detail::reader& body) noexcept {
 }
 
 void put_later_fields(const machine_report& from, detail::writer& out) {
-  out.put(from.is_follower).put(from.has_machine).put_varint(from.replicas_min);
+  out.put(from.is_follower).put(from.has_machine).put(from.has_blocking_digest).put_varint(from.replicas_min);
   out.put(from.is_behind).put(from.can_apply).put(from.is_adopting).put(static_cast<std::uint8_t>(from.offer));
   out.put_varint(from.hashes_at).put_varint(from.digest_millis);
   out.put_varint(from.digest_version).put_varint(from.compares_from).put_varint(from.outvoted_at);
@@ -77,6 +77,7 @@ void take_later_fields(detail::reader& body, machine_report& from) {
   }
   from.is_follower = body.take<bool>();
   from.has_machine = body.take<bool>();
+  from.has_blocking_digest = body.take<bool>();
   from.replicas_min = body.take_varint();
   from.is_behind = body.take<bool>();
   from.can_apply = body.take<bool>();

@@ -87,6 +87,7 @@ void peer_reports::note(const machine_report& report, const machine_report& own,
   known.heard_at = now;
   known.is_new = false;
   known.report = report;
+  if (own.is_follower && report.has_blocking_digest) known.report.offer = digest_offer::none;
 }
 
 void peer_reports::call_ended(ticket which, std::error_code error) {

@@ -71,6 +71,8 @@ void snapshot_holds::update(const local_log& log, bool is_serving, bool is_writi
   const bool prepares = std::exchange(was_writing_, is_writing) || is_writing;
   demand_ = {.keeps_snapshot = stored == reserved_ && !step.is_due(reserved_until_)};
   hold_after_restart(log, is_serving, step);
+  if (prepares || doubted_ != stored) doubted_.reset();
+  demand_.rewrites_snapshot = doubted_.has_value();
   bool follower_reads = false;
   bool copy_waits = false;
   for (auto at = holds_.begin(); at != holds_.end();) {
@@ -92,7 +94,7 @@ void snapshot_holds::update(const local_log& log, bool is_serving, bool is_writi
     }
     ++at;
   }
-  if (follower_reads && !copy_waits) demand_.reads_snapshot = true;  // L13: no copy waits for a follower
+  if (follower_reads && !copy_waits && !doubted_) demand_.reads_snapshot = true;  // L13: no copy waits for a follower
 }
 
 /// Holds are not stored. So any node may have been reading the snapshot that is found at the start.

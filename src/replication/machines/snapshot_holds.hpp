@@ -21,6 +21,8 @@ public:
   void note_report(const machine_report& report, time_point now, const log_setup& setup);
   /// Keeps the stored snapshot for a node that may come, unless a newer one is needed.
   void reserve(const snapshot_info& stored, const log_step& step);
+  /// Has the stored snapshot written again, once only followers read it.
+  void doubt(const snapshot_info& stored) noexcept { doubted_ = tag_of(stored); }
   /// `is_serving`: this node has finished starting. `is_writing`: its state machine writes a snapshot.
   void update(const local_log& log, bool is_serving, bool is_writing, const log_step& step);
 
@@ -48,6 +50,7 @@ private:
   std::map<node_id, hold> holds_;
   file_demand demand_;
   bool was_writing_ = false;
+  std::optional<snapshot_tag> doubted_;
   snapshot_tag reserved_;
   time_point reserved_until_ = time_point::min();
   std::optional<snapshot_tag> found_;     // at the start, if a transfer of it may have been interrupted

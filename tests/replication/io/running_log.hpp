@@ -145,6 +145,11 @@ struct running_log {
     log->async_wait_status(std::move(known), done);
     return done;
   }
+  log_answer<std::uint64_t> wait_applied(std::uint64_t index, duration timeout = 50s) {
+    const log_answer<std::uint64_t> done{io};
+    log->async_wait_applied(index, timeout, done);
+    return done;
+  }
   log_answer<> trim(std::uint64_t before) {
     const log_answer<> done{io};
     log->async_trim(before, done);

@@ -24,11 +24,12 @@ bool writes_entries(world& where, log_users& users, const machine& at, std::size
 }
 
 /// A lost packet may delay some of the entries. Reports alone would delay all but the first.
-bool follows_promptly(world& where, log_users& users, const machine& writer, const machine& follower) {
+bool follows_promptly(world& where, log_users& users, const log_checks& checks, const machine& writer,
+                      const machine& follower) {
   int prompt = 0;
   for (int round = 0; round < 8 && prompt < 2; ++round) {
     if (!writes_entries(where, users, writer, 1)) return true;
-    const std::uint64_t index = log_status_at(&writer).committed;
+    const std::uint64_t index = checks.newest().index;
     where.run_for(100ms);
     prompt = log_status_at(&follower).committed >= index ? prompt + 1 : 0;
     where.run_for(200ms);
@@ -45,7 +46,7 @@ bool check_followers(world& where, node_cluster& cluster, log_users& users, cons
   const machine& writer = **std::ranges::find_if_not(machines, is_follower);
   log_checks& checks = cluster.checks_of_log();
   cluster.note("followers_checked", follower);
-  if (!follows_promptly(where, users, writer, follower)) checks.fail(follower, "learns of new entries late");
+  if (!follows_promptly(where, users, checks, writer, follower)) checks.fail(follower, "learns of new entries late");
 
   const std::uint64_t fault = detail::random{where.seed_for("followers")}.below(6);
   follower.ailments = {

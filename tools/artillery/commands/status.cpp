@@ -187,7 +187,8 @@ std::string chain_state_line(const json& status) {
 
 void list_log(output::listing& listing, const json& log) {
   listing.add("log", field_text(log, "state") + ", " + field_text(log, "applied") + " of " +
-                         field_text(log, "committed") + " entries applied");
+                         field_text(log, "committed") + " entries applied" +
+                         (log.value("follower", false) ? ", as a follower" : ""));
   if (log.value("term", std::uint64_t{0}) == 0) return;
   const bool has_leader = log.value("leader", json{}).is_string();
   listing.add("leader", (has_leader ? field_text(log, "leader").substr(0, 8) + " in term " : "none since term ") +
