@@ -398,12 +398,15 @@ TEST_CASE("results that nobody fetches are limited") {
 
 TEST_CASE("watches at their limit block no other call") {
   const test_node node;
+  const artillery_options options = defaults();
+  // Until the node has reached its chain, the lower limit `waiting_calls_max` applies.
+  REQUIRE(node.wait(artillery_get(node.at, key, &options))->status == ARTILLERY_OK);
   const artillery_version start{0, 0};
   artillery_call last = 0;
   for (int i = 0; i < 65'536; ++i) last = artillery_watch(node.at, nullptr, &start, nullptr);
   REQUIRE(last > 0);
   CHECK(artillery_watch(node.at, nullptr, &start, nullptr) == ARTILLERY_BUSY);
-  CHECK(artillery_get(node.at, key, nullptr) > 0);
+  CHECK(node.wait(artillery_get(node.at, key, &options))->status == ARTILLERY_OK);
 
   artillery_cancel(node.at, last);
   CHECK(node.wait(last)->status == ARTILLERY_CANCELLED);
