@@ -4,6 +4,7 @@ Arguments: the command, the command of release 27cdf93, and the classes of tests
 """
 
 import base64
+import itertools
 import json
 import os
 import pathlib
@@ -236,10 +237,16 @@ class Limits(WithAgents):
         agent = PipedAgent(self, "a")
         watch, events = agent.open()
         watch(op="watch", kinds=["user"])
+        # Every listener also gets the agent's own events, such as `paused` on a busy host. This one counts them.
+        watch_last, until_last = agent.open()
+        watch_last(op="watch", kinds=["user"], topic="19")
         for number in range(20):
             self.assertTrue(agent.ask("event", b"x" * 1_000_000, topic=str(number))["ok"])
-        got = [json.loads(events.readline()) for _ in range(18)]
-        self.assertEqual([event.get("topic") or event["lost"] for event in got], ["0", 3, *map(str, range(4, 20))])
+        got, own = (list(itertools.takewhile(lambda event: event.get("topic") != "19", map(json.loads, stream)))
+                    for stream in (events, until_last))
+        self.assertEqual([event.get("topic", "lost") for event in got if event not in own],
+                         ["0", "lost", *map(str, range(4, 19))])
+        self.assertEqual(sum(event.get("lost", 1) for event in got), 19 + len(own))
 
     def redis(self, agent):
         with socket.create_connection(agent.ready["redis"].split(":"), TIMEOUT) as link:
