@@ -114,6 +114,8 @@ void quorum_core::change_voters(const std::vector<voter_address>& voters, time_p
 /// Asks these nodes who they are. A voter of a later term replies with the first view of its term.
 void quorum_core::follow_voters(const std::vector<voter_address>& voters, time_point now, sink& out) {
   if (changing_) return;  // its own survey is in progress
+  // The other founders may have used the vote here before this node knew them.
+  if (this->voters().empty()) return use_members(as_members(voters), now, out);
   run(now, out, [&](register_collector& inner) { register_.survey(0, as_members(voters), now, inner); });
 }
 
