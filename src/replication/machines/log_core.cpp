@@ -371,7 +371,8 @@ void log_core::watch_blockage(const log_step& step) {
     halted_since_ = step.now;
   const bool is_halted = halted_since_ && step.is_due(*halted_since_ + setup_.config.apply_timeout);
   const bool cannot_write = !log_.problem().empty() && log_.stored().synced < follower_.newest();
-  facts_.is_blocked = is_halted || cannot_write || (has_stopped() && is_far_ahead_of_machine());
+  const bool is_blocked = is_halted || cannot_write || (has_stopped() && is_far_ahead_of_machine());
+  if (std::exchange(facts_.is_blocked, is_blocked) != is_blocked) mark_all_changed();  // the report depends on it
 }
 
 /// Gets what this node lacks and the window no longer has: from another node's journal, or as a snapshot.
