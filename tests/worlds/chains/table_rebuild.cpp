@@ -4,11 +4,23 @@
 #include <chrono>
 #include <set>
 
+#include "node/root_tags.hpp"
 #include "worlds/nodes/node_process.hpp"
 
 namespace artillery::sim {
 
 using namespace std::chrono_literals;
+
+namespace {
+
+bool have_two_clusters(const std::vector<machine>& machines) {
+  std::set<std::uint64_t> tables;
+  for (const machine& each : machines) tables.insert(each.directory.cluster);
+  tables.erase(0);
+  return tables.size() > 1 && !detail::is_rebuilt_from(*tables.rbegin(), *tables.begin());
+}
+
+}  // namespace
 
 std::vector<machine*> table_rebuild::running_hosts() const {
   std::vector<machine*> all;
@@ -135,7 +147,11 @@ bool table_rebuild::stage() {
     const bool is_all_lost =
         site_.cluster.count_of("directories_lost") != 0 && problem_.starts_with("no running node was part") &&
         std::ranges::all_of(site_.cluster.machines(), [](const machine& each) { return each.directory.cluster == 0; });
-    if (is_advised() && !is_all_lost) site_.cluster.checks().fail("M7: the advised rebuild fails: " + problem_);
+    // It must also refuse if empty nodes have founded a second cluster while all others were down.
+    const bool has_two_clusters =
+        problem_.find("belong to another cluster") != std::string::npos && have_two_clusters(site_.cluster.machines());
+    if (is_advised() && !is_all_lost && !has_two_clusters)
+      site_.cluster.checks().fail("M7: the advised rebuild fails: " + problem_);
     return false;
   }
   site_.world.run_for(6s);  // calls and reads of the lost table end

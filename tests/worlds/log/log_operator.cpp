@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -25,12 +27,23 @@ std::uint64_t least_flaw(const std::vector<machine*>& machines, bool has_copy) {
   return least;
 }
 
+/// Nodes with another digest version report no difference. The operator counts them, too.
+std::optional<std::uint64_t> flaw_of_majority(const std::vector<machine*>& machines) {
+  std::multiset<std::uint64_t> flaws;
+  for (const machine* each : machines) {
+    if (log_status_at(each).state == replication::machine_state::complete)
+      flaws.insert(log_at(*each)->workers().state().flaw);
+  }
+  const auto found = std::ranges::find_if(flaws, [&](auto flaw) { return 2 * flaws.count(flaw) > flaws.size(); });
+  return found == flaws.end() ? std::nullopt : std::optional{*found};
+}
+
 }  // namespace
 
 bool follow_advice_of_logs(node_cluster& cluster, const std::vector<machine*>& machines) {
   const bool has_copy = std::ranges::any_of(
       machines, [](const machine* each) { return log_status_at(each).state == replication::machine_state::complete; });
-  const std::uint64_t kept_flaw = least_flaw(machines, has_copy);
+  const std::uint64_t kept_flaw = flaw_of_majority(machines).value_or(least_flaw(machines, has_copy));
   const bool has_lone_doubter = std::ranges::count_if(machines, [](const machine* each) {
                                   return log_advises(each, "restart the right one");
                                 }) == 1;
