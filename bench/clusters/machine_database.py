@@ -64,7 +64,7 @@ class Transfer:
     """A single server that adopts the database, and a second one that joins it."""
 
     def __init__(self, site: Site, database: Path, given: argparse.Namespace) -> None:
-        self.site, self.database, self.mib = site, database, given.database_mib
+        self.site, self.database, self.mib = site, database, int(given.database_mib)
         self._command = [given.server.absolute()] + ["--no-digests"] * (not given.digests)
         drop_from_cache(database)
         self.donor = RocksdbServer(site, DONOR, *self._command, adopts=database)

@@ -1,10 +1,10 @@
 """The server of examples/rocksdb, on a machine of a site."""
 import os
 import shutil
-import socket
 from pathlib import Path
 
 from harness import Connection, Word, check, wait_until
+from harness.rocksdb_example import LineConnection
 
 from .machines import PORT
 from .pulse import Pulse
@@ -26,20 +26,16 @@ class RocksdbServer:
                                   "--listen", f"{ADDRESSES[name]}:{CLIENT_PORT}", "--bind", f"{ADDRESSES[name]}:{PORT}",
                                   "--replication-port", PORT + 1, "--adopt" if adopts else "--expect=2",
                                   prefix=entering(name))
-
-    def ask(self, request: str) -> str:
-        with socket.create_connection(self._address, 30) as connection:
-            connection.sendall(f"{request}\n".encode())
-            return connection.makefile(errors="replace").readline().strip()
+        self._client = LineConnection(f"{ADDRESSES[name]}:{CLIENT_PORT}")
 
     def wait_for_reply(self, request: str, expected: str) -> None:
         self.process.wait_until(f"{self.name} answers '{request}' with '{expected}'",
-                                lambda: self.ask(request).startswith(expected), WAIT_SECONDS_MAX)
+                                lambda: self._client.ask(request.encode()).decode().startswith(expected),
+                                WAIT_SECONDS_MAX)
 
     def count(self, field: str) -> int:
         """Returns a number of the server's status."""
-        status = self.process.wait_until(f"{self.name} answers", lambda: self.ask("status"))
-        return int(status.partition(f" {field}=")[2].split()[0])
+        return int(self.process.wait_until(f"{self.name} answers", self._client.status)[field])
 
     def wait_for_bytes(self, least: float) -> None:
         wait_until(f"{self.name} has received {least:,.0f} bytes of a snapshot",
