@@ -111,9 +111,9 @@ void log_core::appended(ticket which, const append_outcome& outcome, const log_c
 }
 
 void log_core::queried(ticket which, std::error_code error, const window_page& page, const log_context& given) {
-  if (adoption_.is_active()) return adoption_.queried(error, page, given.now);
   const log_step step = make_step(given);
   if (leadership_.known().answered(which, error, page, step)) return;
+  if (adoption_.is_active()) return adoption_.queried(error, page, given.now);
   entries_.has_changed = true;
   if (follower_.is_poll(which)) mark_all_changed();
   const position asked = follower_.answered(which, error, page, step);
@@ -299,7 +299,10 @@ bool log_core::adopts(const log_step& step) {
   submissions_.expire("this node is adopting its database", step);
   barriers_.flush(std::nullopt, step);
   if (backup_.is_asked()) backup_.flush({}, log_.stored(), "it is adopting its database", step);
-  peers_.flush(own_report(), step);
+  own_ = own_report();
+  peers_.flush(own_, step);
+  changes_.flush(own_, follower_.bounds(), follower_.newest(), peers_, step);
+  ++upkeeps_;
   return true;
 }
 
