@@ -1,9 +1,12 @@
 #include "rocksdb_machine.hpp"
 
+#include <endian.h>
 #include <rocksdb/utilities/checkpoint.h>
 #include <rocksdb/write_batch.h>
 
 #include <algorithm>
+#include <bit>
+#include <cstring>
 #include <limits>
 #include <mutex>
 #include <stdexcept>
@@ -52,11 +55,17 @@ struct batch_collector final : rocksdb::WriteBatch::Handler {
   rocksdb::WriteBatch all;
 };
 
-/// FNV-1a. Unlike `std::hash`, it is the same on all platforms.
+/// Hashes eight bytes per step. Unlike `std::hash`, it gives the same result on all platforms.
 std::uint64_t add_to_hash(std::uint64_t hash, const Slice& data) {
-  constexpr std::uint64_t prime = 0x100000001b3;
-  for (const char each : data.ToStringView()) hash = (hash ^ static_cast<unsigned char>(each)) * prime;
-  return (hash ^ data.size()) * prime;
+  const auto mix = [&hash](std::uint64_t word) { hash = std::rotl((hash ^ word) * 0x9e3779b97f4a7c15, 29); };
+  mix(data.size());
+  std::size_t at = 0;
+  for (std::uint64_t word = 0; at + sizeof word <= data.size(); at += sizeof word) {
+    std::memcpy(&word, data.data() + at, sizeof word);
+    mix(le64toh(word));
+  }
+  for (; at < data.size(); ++at) mix(static_cast<unsigned char>(data[at]));
+  return hash;
 }
 
 }  // namespace
@@ -134,7 +143,7 @@ std::optional<std::uint64_t> rocksdb_machine::compute_digest(replication::digest
   scan.fill_cache = false;
   const std::unique_ptr<rocksdb::Iterator> row{db().NewIterator(scan)};
   context.resume_applying();  // an iterator sees no later writes
-  std::uint64_t hash = 0xcbf29ce484222325;
+  std::uint64_t hash = 1;
   for (row->SeekToFirst(); row->Valid(); row->Next()) {
     context.report_progress();
     if (!is_reserved(row->key())) hash = add_to_hash(add_to_hash(hash, row->key()), row->value());

@@ -89,7 +89,13 @@ TEST_CASE("the RocksDB machine passes check_state_machine") {
   const auto opener = [&](std::size_t number) {
     return std::make_shared<rocksdb_machine>(folder.file(std::to_string(number)));
   };
-  CHECK(replication::check_state_machine(opener, entries) == std::vector<std::string>{});
+  replication::machine_check_options options{.seed = GENERATE(1U, 2U), .entries_after_adoption = entries};
+  options.open_existing = [&](std::size_t number) {
+    const std::string path = folder.file(std::to_string(number));
+    if (!fs::exists(path)) check(plain_database(path)->Put({}, "old", "a row from before replication"));
+    return std::make_shared<rocksdb_machine>(path, machine_options{.adopts = true});
+  };
+  CHECK(replication::check_state_machine(opener, entries, options) == std::vector<std::string>{});
 }
 
 TEST_CASE("an invalid write batch changes no row") {
