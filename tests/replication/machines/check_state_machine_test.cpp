@@ -118,6 +118,7 @@ public:
     if (has(flaw::digest_resumes_early)) context.resume_applying();
     const std::optional<std::uint64_t> fixed = digest();
     context.resume_applying();
+    if (is_in_transaction_) throw std::runtime_error{"locked"};
     is_in_transaction_ = has(flaw::digest_keeps_transaction);
     context.report_progress();
     is_in_transaction_ = false;
