@@ -44,6 +44,10 @@ public:
   /// Makes the file and its name durable. After an error, another call may succeed although the data is not on the
   /// disk.
   [[nodiscard]] virtual std::error_code make_durable(const std::string& name) = 0;
+  /// Like `make_durable` of each file, with one flush of the whole disk. `std::errc::not_supported`: nothing was done.
+  [[nodiscard]] virtual std::error_code make_all_durable(std::span<const std::string> /*names*/) {
+    return std::make_error_code(std::errc::not_supported);
+  }
   /// Is atomic and durable.
   [[nodiscard]] virtual std::error_code rename(const std::string& from, const std::string& to) = 0;
   /// Accepts a missing file.

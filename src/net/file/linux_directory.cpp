@@ -2,8 +2,11 @@
 
 #include <dirent.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 
+#include <algorithm>
+#include <array>
 #include <cstdio>
 #include <string_view>
 
@@ -81,6 +84,22 @@ std::error_code linux_directory::make_durable(const std::string& name) {
   if (file.handle() < 0) return last_file_error();
   if (const auto error = call_whole([&] { return ::fdatasync(file.handle()); })) return error;
   return sync_names();
+}
+
+std::error_code linux_directory::make_all_durable(std::span<const std::string> names) {
+  // ext4, XFS and Btrfs. Elsewhere, such as in FUSE, syncfs may return before the data is durable.
+  constexpr std::array<std::uint32_t, 3> trusted{0xef53, 0x58465342, 0x9123683e};
+  const open_file own{open(".", O_RDONLY | O_DIRECTORY)};
+  struct statfs about{};
+  // An error of syncfs may concern any file on the disk.
+  if (own.handle() < 0 || ::fstatfs(own.handle(), &about) != 0 ||
+      std::ranges::count(trusted, static_cast<std::uint32_t>(about.f_type)) == 0 || ::syncfs(own.handle()) != 0)
+    return std::make_error_code(std::errc::not_supported);
+  // Before Linux 5.8, syncfs reports no error. These calls do, and have nothing left to write.
+  for (const std::string& each : names) {
+    if (const auto error = write_back(each, INT64_MAX, 0)) return error;
+  }
+  return make_durable(".");
 }
 
 std::error_code linux_directory::rename(const std::string& from, const std::string& to) {

@@ -26,6 +26,7 @@ public:
   std::error_code append(const std::string& name, bytes_view data) override;
   std::error_code truncate(const std::string& name, std::uint64_t size) override;
   std::error_code make_durable(const std::string& name) override;
+  std::error_code make_all_durable(std::span<const std::string> names) override;
   std::error_code rename(const std::string& from, const std::string& to) override;
   std::error_code remove_durably(const std::string& name) override;
   std::error_code examine(const std::string& name, artillery::detail::file_facts& into) override;

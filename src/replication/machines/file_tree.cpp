@@ -14,6 +14,15 @@ void walk_tree(files& folder, const std::string& name, const tree_visitor& visit
   if (facts.what != file_facts::kind::missing) visit(name, facts);
 }
 
+void sync_files(files& folder, std::span<const std::string> names, const progress_hook& progress) {
+  constexpr std::size_t single_syncs_max = 128;  // a shared flush also waits for the data of other programs
+  if (names.size() > single_syncs_max && folder.try_sync_all(names)) return;
+  for (const std::string& each : names) {
+    progress();
+    folder.sync(each);
+  }
+}
+
 void remove_tree(files& folder, const std::string& name, const progress_hook& progress) {
   walk_tree(folder, name, [&](const std::string& each, const file_facts& /*facts*/) {
     if (progress) progress();

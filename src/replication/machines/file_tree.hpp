@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <span>
 #include <string>
 
 #include "replication/machines/files.hpp"
@@ -17,6 +18,8 @@ inline constexpr std::size_t pass_chunk_size = std::size_t{256} << 10U;
 
 /// Visits a file or folder, if it exists, after everything in it. Follows no symbolic link.
 void walk_tree(files& folder, const std::string& name, const tree_visitor& visit);
+/// Syncs files and folders. Many of them share one flush, since a disk may allow only a few hundred per second.
+void sync_files(files& folder, std::span<const std::string> names, const progress_hook& progress);
 /// Only removes names, so other links to the files keep their content. Does not sync.
 void remove_tree(files& folder, const std::string& name, const progress_hook& progress);
 /// Removes the file of an unfinished snapshot, and the folder that it refers to.

@@ -40,6 +40,12 @@ void files::sync(const std::string& name) {
   if (!is_read_only_) check(folder_->make_durable(name), "sync", name);
 }
 
+bool files::try_sync_all(std::span<const std::string> names) {
+  const std::error_code error = folder_->make_all_durable(names);
+  if (error != std::errc::not_supported) check(error, "sync", {});
+  return !error;
+}
+
 void files::rename(const std::string& from, const std::string& to) {
   check_writable();
   check(folder_->rename(from, to), "rename", from);

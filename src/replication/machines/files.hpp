@@ -33,6 +33,8 @@ public:
   void append(const std::string& name, bytes_view data);
   void truncate(const std::string& name, std::uint64_t length);
   void sync(const std::string& name);
+  /// Returns false if each file needs its own `sync`.
+  [[nodiscard]] bool try_sync_all(std::span<const std::string> names);
   void rename(const std::string& from, const std::string& to);
   void remove(const std::string& name);
   [[nodiscard]] file_facts examine(const std::string& name);

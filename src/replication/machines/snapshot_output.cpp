@@ -59,6 +59,8 @@ void snapshot_output::finish_folder(const snapshot_part& stream, const progress_
     refuse(top, "is not a folder. Create one at the path that snapshot_writer::folder returns");
   stored_snapshot made{{.at = at_, .size = stream.size, .has_files = true}, root_};
   std::vector<snapshot_part> listed;
+  constexpr std::size_t unsynced_files_max = 4096;
+  std::vector<std::string> unsynced;
   walk_tree(folder_, top, [&](const std::string& name, const file_facts& facts) {
     progress();
     if (facts.what == kind::other) refuse(name, "is a symbolic link or a special file. Use a hard link or a copy");
@@ -70,10 +72,12 @@ void snapshot_output::finish_folder(const snapshot_part& stream, const progress_
           {name.substr(root_.size()), facts.size, is_folder ? 0 : checksum_of(name, facts, progress), is_folder});
     if (listed.size() > listed_files_max)
       refuse(top, "has more than " + std::to_string(listed_files_max) + " files. Use larger files");
-    if (!mutant(log_mutation::folder_is_not_synced)) folder_.sync(name);
+    if (!mutant(log_mutation::folder_is_not_synced)) unsynced.push_back(name);
+    if (unsynced.size() == unsynced_files_max) sync_files(folder_, std::exchange(unsynced, {}), progress);
     made.info.size += facts.size;
     if (facts.is_linked) made.linked_bytes += facts.size;
   });
+  sync_files(folder_, unsynced, progress);
   std::ranges::sort(listed, {}, &snapshot_part::name);
   const std::vector<std::byte> list = encode_snapshot_list(at_, stream, listed);
   if (list.size() > list_size_max)
@@ -97,7 +101,8 @@ std::uint32_t snapshot_output::checksum_of(const std::string& name, const file_f
     count = read_file_into(folder_, name, offset, buffer_);
     checksum = detail::crc32c({buffer_.data(), count}, checksum);
     offset += count;
-    if (offset % unsynced_bytes_max == 0) folder_.write_back(name, offset);
+    if (offset % unsynced_bytes_max == 0 || (offset == facts.size && offset >= pass_chunk_size))
+      folder_.write_back(name, offset);
   }
   if (const file_facts now = folder_.examine(name);
       offset != facts.size || now.size != facts.size || now.stamp != facts.stamp)

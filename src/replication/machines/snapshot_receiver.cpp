@@ -176,7 +176,8 @@ void snapshot_receiver::store(const snapshot_part& part, std::uint64_t offset, b
   if (part.is_folder) return folder_.make_folder(name);
   folder_.append(name, data);
   const std::uint64_t end = offset + data.size();
-  if (!data.empty()) folder_.write_back(name, end);
+  // Small files and pieces wait, so that they share writes of the disk.
+  if (offset / pass_chunk_size != end / pass_chunk_size) folder_.write_back(name, end);
   if (end != part.size) return;
   const file_facts facts = folder_.examine(name);
   if (facts.size != part.size)
@@ -187,14 +188,15 @@ void snapshot_receiver::store(const snapshot_part& part, std::uint64_t offset, b
 
 void snapshot_receiver::sync(const progress_hook& progress) {
   std::set<std::string> parents;
+  std::vector<std::string> names;
   for (const snapshot_part& each : std::span{check_.parts()}.subspan(check_.part_at(synced_.offset))) {
     if (each.size != 0 && each.offset >= check_.offset()) break;
     if (each.offset > check_.offset()) break;
-    progress();
-    folder_.sync(now_.root + each.name);
+    names.push_back(now_.root + each.name);
     if (!each.name.empty() && each.offset >= synced_.offset) parents.insert(each.name.substr(0, each.name.rfind('/')));
   }
-  for (const std::string& each : parents) folder_.sync(now_.root + each);
+  for (const std::string& each : parents) names.push_back(now_.root + each);
+  sync_files(folder_, names, progress);
   if (check_.is_complete()) return;
   folder_.append(snapshot_names::progress, encode_progress({check_.of(), check_.offset()}, check_.checksum()));
   folder_.sync(snapshot_names::progress);

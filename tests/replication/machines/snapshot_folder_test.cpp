@@ -312,6 +312,18 @@ TEST_CASE("hard links reach another node without a copy, and outlast their snaps
   }
 }
 
+TEST_CASE("a folder with many small files arrives whole", "[machines]") {
+  tree many = sample_tree();
+  for (int i = 0; i < 200; ++i) many["/y/" + std::to_string(i)] = std::string(static_cast<std::size_t>(i % 3), 'x');
+  tree_node from;
+  const snapshot_info sent = from.write(9, many);
+  real_tree_node to{false};
+  succeed(to.worker, disk::write_piece{sent, 0, from.run(disk::read_piece{0, 100'000}).piece});
+  succeed(to.worker, disk::accept_received{});
+  CHECK(to.calls.run(loading()).problem == "");
+  CHECK((read_tree(*to.own, "engine") == many));
+}
+
 TEST_CASE("a symbolic link or a special file fails a snapshot, and its target stays", "[machines]") {
   const std::string name = GENERATE("", "/link", "/pipe");
   real_tree_node node{false};
