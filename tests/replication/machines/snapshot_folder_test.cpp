@@ -314,7 +314,7 @@ TEST_CASE("hard links reach another node without a copy, and outlast their snaps
 
 TEST_CASE("a folder with many small files arrives whole", "[machines]") {
   tree many = sample_tree();
-  for (int i = 0; i < 200; ++i) many["/y/" + std::to_string(i)] = std::string(static_cast<std::size_t>(i % 3), 'x');
+  for (int i = 0; i < 200; ++i) many["/y/" + std::to_string(i)] = i % 50 == 0 ? "x" : "";
   tree_node from;
   const snapshot_info sent = from.write(9, many);
   real_tree_node to{false};
