@@ -115,25 +115,27 @@ TEST_CASE("replicas compute a digest for a follower only if their entries do not
   CHECK((scene.log(0).workers().digests().total() > before) == resumes);
 }
 
-TEST_CASE("a damaged snapshot is written again for a follower, and its donor stays complete", "[log][follower]") {
+TEST_CASE("a donor rewrites a snapshot that a follower calls damaged, and stays complete", "[log][follower]") {
   follower_scene scene{log_kind::in_memory};
   scene.write_past_trim(0);
-  for (std::size_t i = 0; i < 3; ++i) {
-    scene.disk(i).is_damaged = true;
-    scene.disk(i).files.damage("snapshot", scene.disk(i).files.size("snapshot") / 2);
-  }
-  scene.cluster.start(scene.at(3));
-  bool are_complete = true;
-  scene.await([&] {
-    for (std::size_t i = 0; i < 3; ++i) are_complete = are_complete && scene.status(i).state == machine_state::complete;
-    return scene.status(3).state == machine_state::complete;
-  });
-  CHECK(are_complete);
+  sim::simulated_files files = scene.disk(0).files;
+  const auto stored = sim::logs::disk_worker{files, scene.at(0).log.config}.run(sim::logs::disk::open{}).stored;
+  const bytes claim = sim::logs::encode_peer_message({.what = sim::logs::peer_message::kind::damaged,
+                                                      .from = {.log = stored.last.log, .is_follower = true},
+                                                      .snapshot = stored.snapshot.value()});
+  const std::uint64_t written = scene.status(0).snapshots_written;
+  scene.at(0).ailments.snapshot_takes = 1s;
+  scene.log(0).begin([claim](auto& core, auto, const auto& step) { core.called(UINT64_MAX, claim, step); }, {});
+  scene.world.run_for(500ms);
+  CHECK(scene.status(0).state == machine_state::complete);
+  scene.world.run_for(5s);
+  CHECK(scene.status(0).snapshots_written == written + 1);
 }
 
 TEST_CASE("a follower that is cut off says so, and passes no barrier", "[log][follower]") {
   follower_scene scene{log_kind::in_memory};
   scene.start_follower();
+  scene.world.run_for(1s);
   scene.cluster.partition({3});
   scene.write_past_trim(0);
   CHECK(scene.barrier(3) == errc::timed_out);

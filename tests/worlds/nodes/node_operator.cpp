@@ -33,6 +33,7 @@ std::tuple<std::uint64_t, std::uint64_t, std::size_t> extent_of_copy(const machi
 /// Includes the nodes of a lost root, which advise against a restart. The chains must survive that mistake.
 std::vector<machine*> with_lost_data(std::vector<machine*> all) {
   std::erase_if(all, [](const machine* one) {
+    if (one->config.expect == 0) return true;  // the command needs a replica
     return !says(*one, "artillery chain restart") && !says(*one, "cannot be restarted");
   });
   return all;
