@@ -8,6 +8,21 @@
 
 namespace artillery::replication::machines {
 
+namespace {
+
+constexpr duration donor_wait_min = std::chrono::seconds{1};
+
+/// Whether a stored snapshot may become available, once all nodes have reported in this view.
+bool may_be_offered(std::uint64_t lowest, const peer_reports& peers) {
+  bool is_found = !peers.knows_all();
+  peers.visit_others([&](const node_id& /*node*/, const machine_report& each, bool /*is_replica*/) {
+    if (each.state == machine_state::complete && each.offers.index >= lowest) is_found = true;
+  });
+  return is_found;
+}
+
+}  // namespace
+
 void donor_choice::update(std::uint64_t lowest, const partial_snapshot& part, const peer_reports& peers,
                           const log_step& step) {
   constexpr std::uint32_t attempts_min = 3;
@@ -34,7 +49,12 @@ void donor_choice::update(std::uint64_t lowest, const partial_snapshot& part, co
   if (donor_) return;
   const auto next = stored && prefers_stored_ ? stored : find(is_complete);
   is_searching_ = next && searches(part, peers, step);
-  if (next && !is_searching_) choose(*next);
+  if (!next || is_searching_) return;
+  if (!stored && prefers_stored_ && may_be_offered(lowest, peers)) {
+    if (!waits_since_) waits_since_ = step.now;
+    if (!step.is_due(*waits_since_ + donor_wait_min)) return;
+  }
+  choose(*next);
 }
 
 /// After a restart or a network partition, the report of the part's donor may arrive last.
@@ -52,8 +72,7 @@ bool donor_choice::searches(const partial_snapshot& part, const peer_reports& pe
 }
 
 duration donor_choice::wait_for(const partial_snapshot& part, const log_setup& setup) const noexcept {
-  if (!is_worth_waiting(part.offset, setup) || mutant(log_mutation::leaves_silent_donor))
-    return std::chrono::seconds{1};
+  if (!is_worth_waiting(part.offset, setup) || mutant(log_mutation::leaves_silent_donor)) return donor_wait_min;
   // The time before a restart is not known, so it is estimated at 64 MiB per second.
   const std::chrono::seconds estimate{std::min<std::uint64_t>(part.offset >> 26U, UINT32_MAX)};
   return std::clamp(std::max<duration>(spent_, estimate), transfer_wait_min, transfer_wait_max(setup));

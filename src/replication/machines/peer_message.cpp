@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <memory>
 #include <utility>
 
 #include "base/codec/cursor.hpp"
@@ -120,7 +121,9 @@ bytes encode_whole(const peer_message& message) {
   out.put_sized(message.piece.view());
   if (!from.is_of_0_3) put_later_fields(from, out);
   if (!from.is_of_0_3) put_transfer_fields(message, out);
-  return bytes::copy(encoded);
+  if (message.piece.empty()) return bytes::copy(encoded);
+  const auto kept = std::make_shared<const std::vector<std::byte>>(std::move(encoded));
+  return bytes::over(*kept, [kept] {});
 }
 
 }  // namespace
