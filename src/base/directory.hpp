@@ -58,6 +58,8 @@ public:
   [[nodiscard]] virtual std::error_code list_folder(const std::string& name, std::vector<std::string>& into) = 0;
   /// Accepts an existing name.
   [[nodiscard]] virtual std::error_code make_folder(const std::string& name) = 0;
+  /// Adds a hard link, without a sync. Not every file system has them.
+  [[nodiscard]] virtual bool try_link(const std::string& /*from*/, const std::string& /*to*/) { return false; }
   /// Removes the name of a file or an empty folder, without a sync.
   [[nodiscard]] virtual std::error_code unlink(const std::string& name) = 0;
   /// Starts to write the bytes before `end` to the disk, and waits for all but the last `pending_max` of them. That

@@ -348,48 +348,6 @@ TEST_CASE("a receiver of release 0.3 gets no snapshot with a folder, and causes 
   CHECK(serving.problem().ends_with("cannot load one with a folder: upgrade it"));
 }
 
-TEST_CASE("writers do not wait for a node while it erases a snapshot", "[log]") {
-  noted_effects out;
-  local_log log;
-  applier machine;
-  out.start(log, machine, 5);
-  const auto limits_writers = [&] {
-    machine_report report;
-    machine.update_credit(true, 10, log, out.step());
-    machine.describe(report);
-    return report.allows != machine_report::no_limit;
-  };
-  CHECK(limits_writers());
-  log.change(disk::erase_snapshot{});
-  log.flush(5, out.step());
-  CHECK(!limits_writers());
-  log.finished(out.last, {.stored = log.stored()}, out.step());
-  CHECK(limits_writers());
-}
-
-TEST_CASE("a slow erasure of a snapshot is a stall only if it hangs, or holds entries back", "[log]") {
-  noted_effects out;
-  out.setup.config.memory_bytes = 1024;
-  local_log log;
-  applier machine;
-  out.start(log, machine, 10);
-  log.change(disk::erase_snapshot{});
-  log.flush(10, out.step());
-  out.now += 2 * out.setup.config.apply_timeout;
-  log.flush(10, out.step());
-  CHECK(log.problem().empty());
-  SECTION("it hangs") {
-    out.now += out.setup.config.snapshot_timeout;
-  }
-  SECTION("new entries fill the memory") {
-    log.take({{1, 1, 10}, {1, 1, 11}, {}, bytes{std::string(1024, 'x')}}, out.step());
-  }
-  log.flush(10, out.step());
-  CHECK(log.problem().find("old snapshot is erased") != std::string::npos);
-  log.finished(out.last, {.stored = log.stored()}, out.step());
-  CHECK(log.problem().empty());
-}
-
 TEST_CASE("a machine whose entries cannot be read counts as stalled", "[log]") {
   noted_effects out;
   local_log log;

@@ -141,6 +141,10 @@ std::error_code linux_directory::make_folder(const std::string& name) {
   return {};
 }
 
+bool linux_directory::try_link(const std::string& from, const std::string& to) {
+  return ::linkat(handle_, relative(from).c_str(), handle_, relative(to).c_str(), 0) == 0;
+}
+
 std::error_code linux_directory::unlink(const std::string& name) {
   ARTILLERY_FAIL_POINT("directory.remove", return last_file_error());
   const std::string path = relative(name);

@@ -32,6 +32,7 @@ public:
   std::error_code examine(const std::string& name, artillery::detail::file_facts& into) override;
   std::error_code list_folder(const std::string& name, std::vector<std::string>& into) override;
   std::error_code make_folder(const std::string& name) override;
+  bool try_link(const std::string& from, const std::string& to) override;
   std::error_code unlink(const std::string& name) override;
   std::error_code write_back(const std::string& name, std::uint64_t end, std::uint64_t pending_max) override;
   std::optional<std::uint64_t> free_space() override;

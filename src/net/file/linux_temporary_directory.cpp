@@ -85,9 +85,13 @@ public:
     return remove_durably(from);
   }
   std::error_code remove_durably(const std::string& name) override {
-    const std::lock_guard lock{mutex_};
-    shorten(files_[name], 0);
+    std::unique_lock lock{mutex_};
+    const std::vector<std::uint64_t> starts = std::move(files_[name].starts);
     files_.erase(name);
+    lock.unlock();  // freeing a large file takes seconds
+    for (const std::uint64_t each : starts) free_extent(each);
+    lock.lock();
+    free_.insert(free_.end(), starts.rbegin(), starts.rend());
     return {};
   }
   std::error_code examine(const std::string& name, artillery::detail::file_facts& into) override {
@@ -176,10 +180,13 @@ private:
     file.size = std::min(file.size, length);
     for (; file.starts.size() * extent_size >= file.size + extent_size; file.starts.pop_back()) {
       free_.push_back(file.starts.back());
-      // If the file system cannot free the space, it is still used again.
-      static_cast<void>(::fallocate(space_.number(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
-                                    static_cast<off_t>(free_.back()), static_cast<off_t>(extent_size)));
+      free_extent(free_.back());
     }
+  }
+  /// If the file system cannot free the space, it is still used again.
+  void free_extent(std::uint64_t start) const noexcept {
+    static_cast<void>(::fallocate(space_.number(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
+                                  static_cast<off_t>(start), static_cast<off_t>(extent_size)));
   }
 
   std::string parent_;

@@ -352,10 +352,7 @@ std::uint64_t applier::lacks_snapshot(const log_step& step) const noexcept {
   return lacks ? std::max<std::uint64_t>({applied_, failed_at_, 1}) : 0;
 }
 
-void applier::update_credit(bool counts, std::uint64_t newest, const local_log& log, const log_step& step) noexcept {
-  // Erasing a large file takes seconds, in which a machine that lags gets no entries from the journal.
-  if (log.is_erasing_snapshot()) return credit_.suspend();
-  if (hashing_ && hashing_->is_cancelled) return credit_.suspend();  // a load waits for it
+void applier::update_credit(bool counts, std::uint64_t newest, const log_step& step) noexcept {
   // A suspension forgets the lag. So frequent short calls must not cause one.
   constexpr duration short_call = std::chrono::milliseconds{200};
   const bool applies = running_.value_or(machine_job::kind::apply) == machine_job::kind::apply;

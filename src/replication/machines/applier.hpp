@@ -37,7 +37,7 @@ public:
   /// L8: stops the machine, also across restarts, until it starts empty and has loaded a snapshot of another node.
   void outvote(std::uint64_t index, local_log& log);
   /// Sets the writers' limit. `counts`: this node is complete.
-  void update_credit(bool counts, std::uint64_t newest, const local_log& log, const log_step& step) noexcept;
+  void update_credit(bool counts, std::uint64_t newest, const log_step& step) noexcept;
 
   /// Whether `applied()` is known, or does not matter since the state will be replaced.
   [[nodiscard]] bool has_started() const noexcept { return phase_ != phase::starting; }

@@ -40,7 +40,7 @@ disk_result disk_worker::run(const disk_job& job) {
     return finish(std::move(task));
   }
   disk_result result = run_short(job);
-  pieces_.remove(take_obsolete());
+  remove_obsolete(folder_, take_obsolete());
   return result;
 }
 
@@ -144,6 +144,19 @@ void disk_worker::find_obsolete() {
   std::erase_if(doubtful_,
                 [this](const std::string& each) { return !is_root(each) || each == root_ || each == received_.root; });
   if (snapshot_ || folder_.examine(snapshot_name(must_load_)).size == 0) doubtful_.swap(obsolete_);
+}
+
+/// Freeing a large file takes seconds. With a second link, replacing the file frees nothing.
+void disk_worker::defer_freeing(const std::string& name) {
+  if (folder_.examine(name).size <= unsynced_bytes_max) return;
+  std::string other = new_root(folder_, root_prefixes::erased, 0);
+  if (folder_.try_link(name, other)) obsolete_.push_back(std::move(other));
+}
+
+void disk_worker::remove_loaded() {
+  if (folder_.examine(snapshot_names::loaded).size <= unsynced_bytes_max) return folder_.remove(snapshot_names::loaded);
+  obsolete_.push_back(new_root(folder_, root_prefixes::erased, 0));
+  folder_.rename(snapshot_names::loaded, obsolete_.back());
 }
 
 void disk_worker::unsettle() noexcept {
@@ -252,10 +265,11 @@ void disk_worker::perform(const disk::accept_received& /*job*/, disk_result& res
 void disk_worker::finish_accepting(const stored_snapshot& accepted) {
   const position& at = accepted.info.at;
   if (at.index + 1 < journal_.first() || at.index > journal_.last().index) journal_.reset(at);
+  defer_freeing(snapshot_names::unloaded);
   folder_.rename(snapshot_names::accepted, snapshot_names::unloaded);
   set_snapshot(accepted);
   must_load_ = true;
-  folder_.remove(snapshot_names::loaded);
+  remove_loaded();
 }
 
 void disk_worker::perform(const disk::mark_loaded& job, disk_result& /*result*/) {
@@ -282,6 +296,7 @@ void disk_worker::perform(const disk::accept_written& /*job*/, disk_result& resu
     }
     if (journal_.synced() < found->info.at.index) journal_.append({}, true);
     unsettle();
+    defer_freeing(snapshot_name(must_load_));
     folder_.rename(snapshot_names::writing, snapshot_name(must_load_));
     set_snapshot(found);
   }
@@ -295,12 +310,8 @@ void disk_worker::perform(const disk::erase_snapshot& /*job*/, disk_result& /*re
     folder_.append(snapshot_names::unloaded, {});
     folder_.truncate(snapshot_names::unloaded, 0);
     folder_.sync(snapshot_names::unloaded);
-  } else if (folder_.examine(snapshot_names::loaded).size > unsynced_bytes_max) {
-    std::string name = new_root(folder_, root_prefixes::erased, 0);
-    folder_.rename(snapshot_names::loaded, name);
-    obsolete_.push_back(std::move(name));
   } else {
-    folder_.remove(snapshot_names::loaded);
+    remove_loaded();
   }
   set_snapshot(std::nullopt);
 }

@@ -23,7 +23,7 @@ public:
   [[nodiscard]] disk_result run(const disk_job& job);
 
   // The steps of `run`, for a caller that gives `pieces` another thread.
-  /// Does a job that `pieces` does not take. Pass `take_obsolete` to `piece_worker::remove` afterwards.
+  /// Does a job that `pieces` does not take. Pass `take_obsolete` to `remove_obsolete` afterwards.
   [[nodiscard]] disk_result run_short(const disk_job& job);
   [[nodiscard]] std::vector<std::string> take_obsolete() noexcept { return std::exchange(obsolete_, {}); }
   [[nodiscard]] piece_task begin(disk_job job);
@@ -54,6 +54,8 @@ private:
 
   [[nodiscard]] stored_state stored() const;
   void find_obsolete();
+  void defer_freeing(const std::string& name);
+  void remove_loaded();
   void unsettle() noexcept;
   void set_snapshot(const std::optional<stored_snapshot>& next);
   void finish_accepting(const stored_snapshot& accepted);

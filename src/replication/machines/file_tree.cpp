@@ -30,6 +30,18 @@ void remove_tree(files& folder, const std::string& name, const progress_hook& pr
   });
 }
 
+std::string remove_obsolete(files& folder, std::span<const std::string> roots, const progress_hook& progress) {
+  std::string problem;
+  for (const std::string& each : roots) {
+    try {
+      remove_tree(folder, each, progress);
+    } catch (const std::exception&) {
+      problem = std::string{"an old snapshot stays on disk until the next start: "} + current_file_failure().what();
+    }
+  }
+  return problem;
+}
+
 void remove_snapshot(files& folder, const std::string& name, const progress_hook& progress) {
   if (const auto found = find_snapshot(folder, name); found && found->info.has_files)
     remove_tree(folder, found->root, progress);

@@ -22,6 +22,8 @@ void walk_tree(files& folder, const std::string& name, const tree_visitor& visit
 void sync_files(files& folder, std::span<const std::string> names, const progress_hook& progress);
 /// Only removes names, so other links to the files keep their content. Does not sync.
 void remove_tree(files& folder, const std::string& name, const progress_hook& progress);
+/// Removes snapshots that nothing refers to. Returns the last problem; the next start removes what is left.
+std::string remove_obsolete(files& folder, std::span<const std::string> roots, const progress_hook& progress = {});
 /// Removes the file of an unfinished snapshot, and the folder that it refers to.
 void remove_snapshot(files& folder, const std::string& name, const progress_hook& progress);
 

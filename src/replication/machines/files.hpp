@@ -40,6 +40,9 @@ public:
   [[nodiscard]] file_facts examine(const std::string& name);
   [[nodiscard]] std::vector<std::string> names_in(const std::string& name);
   void make_folder(const std::string& name);
+  [[nodiscard]] bool try_link(const std::string& from, const std::string& to) {
+    return !is_read_only_ && folder_->try_link(from, to);
+  }
   void unlink(const std::string& name);
   /// Leaves at most `unsynced_bytes_max` pending.
   void write_back(const std::string& name, std::uint64_t end);

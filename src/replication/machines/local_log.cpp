@@ -36,15 +36,8 @@ void local_log::flush(std::uint64_t applied, const log_step& step) {
     began_at_ = step.now;
   }
   if (running_ == 0 || !is_open_ || !problem_.empty()) return;
-  // Erasing a large file takes seconds. That delays nobody while new entries fit into memory. After that, the chain
-  // should continue without this replica.
-  const bool erases = !appending_ && is_erasing_snapshot();
-  const log_config& config = step.setup.config;
-  if (!step.is_due(began_at_ + (erases && has_room(step.setup) ? config.snapshot_timeout : config.apply_timeout)))
-    return;
-  problem_ = erases
-                 ? "this node stores no entries until its old snapshot is erased. If that does not end, check the disk"
-                 : "a write of the log's files has lasted longer than apply_timeout. Check the disk";
+  if (step.is_due(began_at_ + step.setup.config.apply_timeout))
+    problem_ = "a write of the log's files has lasted longer than apply_timeout. Check the disk";
 }
 
 /// Nothing waits for the record, and an error is not retried. Without it, L7 refuses more, never less.

@@ -373,7 +373,7 @@ void log_core::tend_copy(const log_step& step) {
   if (pace_.released() < log_.end().index) paced.applies_to = std::min(paced.applies_to, pace_.released());
   applier_.flush(log_, step, paced);
   fitness_.judge_speed(applier_, follower_.newest(), peers_, chain_);
-  applier_.update_credit(state() == machine_state::complete, follower_.newest(), log_, step);
+  applier_.update_credit(state() == machine_state::complete, follower_.newest(), step);
 }
 
 /// L10: a failed machine is retried. If it cannot be, and no node is left to supply a snapshot, the program must act.

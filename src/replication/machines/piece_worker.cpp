@@ -36,17 +36,4 @@ void piece_worker::run(piece_task& task, const progress_hook& progress) {
   if (reading == nullptr) task.received = receiver_.now();
 }
 
-std::string piece_worker::remove(const std::vector<std::string>& roots, const progress_hook& progress) {
-  std::string problem;
-  for (const std::string& each : roots) {
-    source_.reset();
-    try {
-      remove_tree(folder_, each, progress);
-    } catch (const std::exception&) {
-      problem = std::string{"an old snapshot stays on disk until the next start: "} + current_file_failure().what();
-    }
-  }
-  return problem;
-}
-
 }  // namespace artillery::replication::machines

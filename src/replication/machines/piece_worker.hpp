@@ -2,8 +2,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <string>
-#include <vector>
 
 #include "replication/machines/snapshot_receiver.hpp"
 #include "replication/machines/snapshot_source.hpp"
@@ -20,7 +18,7 @@ struct piece_task {
   std::optional<snapshot_receiver::status> received{};
 };
 
-/// Does the work whose time grows with a snapshot, one call at a time. It may run beside the `disk_worker`.
+/// Reads and writes the pieces of snapshots, one call at a time. It may run beside the `disk_worker`.
 class piece_worker {
 public:
   explicit piece_worker(files& folder) noexcept : folder_{folder}, receiver_{folder} {}
@@ -30,8 +28,8 @@ public:
   [[nodiscard]] snapshot_receiver::status open();
   /// Blocks. All errors are in the task's result.
   void run(piece_task& task, const progress_hook& progress = [] {});
-  /// Deletes snapshots that nothing refers to. Returns the last problem; the next start deletes what is left.
-  std::string remove(const std::vector<std::string>& roots, const progress_hook& progress = {});
+  /// Frees the memory that reading a snapshot has taken.
+  void close_source() noexcept { source_.reset(); }
 
 private:
   files& folder_;

@@ -1,7 +1,6 @@
 #include "replication/machines/snapshot_source.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace artillery::replication::machines {
 
@@ -23,7 +22,7 @@ snapshot_source::snapshot_source(files& folder, const stored_snapshot& stored)
 bytes snapshot_source::read(std::uint64_t offset, std::size_t bytes_max) {
   if (offset >= check_.of().size || bytes_max == 0) return {};
   const auto count = static_cast<std::size_t>(std::min<std::uint64_t>(bytes_max, check_.of().size - offset));
-  bytes_buffer buffer{count};
+  bytes_buffer& buffer = free_buffer(count);
   for (std::size_t filled = 0; filled < count;) {
     const std::uint64_t at = offset + filled;
     const snapshot_part& part = check_.parts()[check_.part_at(at)];
@@ -31,12 +30,23 @@ bytes snapshot_source::read(std::uint64_t offset, std::size_t bytes_max) {
     read_part(part, at - part.offset, {buffer.data() + filled, more});
     filled += more;
   }
-  bytes piece = std::move(buffer).freeze(count);
+  bytes piece = buffer.share(0, count);
+  if (offset + count == check_.of().size) buffers_.clear();
   if (check_.is_complete()) check_.seek(0, 0);
   if (offset <= check_.offset() && check_.offset() < offset + count)
     check_.add(piece.view().subspan(static_cast<std::size_t>(check_.offset() - offset)));
   if (!check_.fault().empty()) throw damaged_snapshot(folder_, root_, check_.fault());
   return piece;
+}
+
+/// A new buffer would cost a page fault for each of its pages.
+bytes_buffer& snapshot_source::free_buffer(std::size_t size) {
+  constexpr std::size_t buffers_max = 8;
+  for (const auto& each : buffers_) {
+    if (each->sole_owner() && each->capacity() >= size) return *each;
+  }
+  if (buffers_.size() == buffers_max) buffers_.erase(buffers_.begin());
+  return *buffers_.emplace_back(std::make_shared<bytes_buffer>(size));
 }
 
 void snapshot_source::verify(std::optional<std::uint64_t> verified_stamp, const progress_hook& progress) {

@@ -2,9 +2,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "replication/machines/file_tree.hpp"
 #include "replication/machines/snapshot_check.hpp"
@@ -25,6 +27,7 @@ public:
   void verify(std::optional<std::uint64_t> verified_stamp, const progress_hook& progress);
 
 private:
+  [[nodiscard]] bytes_buffer& free_buffer(std::size_t size);
   file_facts expect_part(const snapshot_part& part);
   void read_part(const snapshot_part& part, std::uint64_t offset, std::span<std::byte> into);
   [[noreturn]] void refuse(const std::string& part, const char* fault) const;
@@ -32,6 +35,7 @@ private:
   files& folder_;
   std::string root_;
   snapshot_check check_;
+  std::vector<std::shared_ptr<bytes_buffer>> buffers_;
 };
 
 /// Adds the stored list of files to `check`, but no byte from `end` on. Throws `damaged_snapshot`.

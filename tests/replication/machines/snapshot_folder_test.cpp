@@ -324,6 +324,17 @@ TEST_CASE("a folder with many small files arrives whole", "[machines]") {
   CHECK((read_tree(*to.own, "engine") == many));
 }
 
+TEST_CASE("the job that replaces or erases a large stream leaves its deletion to the caller", "[machines]") {
+  real_tree_node node{false};
+  for (const disk_job& job : {disk_job{disk::accept_written{}}, disk_job{disk::erase_snapshot{}}}) {
+    node.folder->append(snapshot_names::loaded, {});
+    std::filesystem::resize_file(node.folder->path_of(snapshot_names::loaded), 2 * unsynced_bytes_max);
+    snapshot_output{*node.folder, after(9)}.finish();
+    REQUIRE_FALSE(node.worker.run_short(job).error);
+    CHECK(node.folder->size(node.worker.take_obsolete().at(0)) == 2 * unsynced_bytes_max);
+  }
+}
+
 TEST_CASE("a symbolic link or a special file fails a snapshot, and its target stays", "[machines]") {
   const std::string name = GENERATE("", "/link", "/pipe");
   real_tree_node node{false};

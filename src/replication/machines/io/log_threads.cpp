@@ -39,14 +39,14 @@ struct log_threads::workers {
     return {error, "the folder " + path + " cannot be opened: " + error.message() + ". Check its disk and its rights"};
   }
 
-  /// Ends the work of `pieces_` at a shutdown.
+  /// Ends the work of `pieces_` and `removals_` at a shutdown.
   [[nodiscard]] progress_hook cancellation() const {
     return [this] {
       if (is_stopped) throw job_failure{std::make_error_code(std::errc::operation_canceled), "the log has ended"};
     };
   }
-  void remove(const std::vector<std::string>& roots) {
-    const std::string problem = on_disk.pieces().remove(roots, cancellation());
+  void remove(const std::vector<std::string>& roots) const {
+    const std::string problem = remove_obsolete(*content, roots, cancellation());
     if (problem.empty() || is_stopped) return;
     results->put([problem](log_core& /*to*/, const log_context& at) { at.out.report(log_level::warning, problem); });
   }
@@ -97,7 +97,7 @@ log_threads::log_threads(state_machine* machine, const std::string& folder, cons
 
 log_threads::~log_threads() {
   stop();
-  // Its job may still add one to `pieces_`, which is destroyed first.
+  // Its job may still add one to `pieces_` or `removals_`, which are destroyed first.
   static_cast<void>(disk_.wait(std::chrono::years{100}));
   if (snapshot_.joinable()) snapshot_.join();
 }
@@ -105,6 +105,7 @@ log_threads::~log_threads() {
 void log_threads::start() {
   disk_.start();
   pieces_.start();
+  removals_.start();
   if (workers_->on_machine) machine_.front().start();
 }
 
@@ -112,8 +113,10 @@ void log_threads::run(ticket which, disk_job job) {
   if (piece_worker::takes(job)) return run_piece(which, std::move(job));
   disk_.add([this, with = workers_, which, next = std::move(job)] {
     with->deliver(which, with->run(next));
-    if (auto obsolete = with->on_disk.take_obsolete(); !obsolete.empty())
-      pieces_.add([with, roots = std::move(obsolete)] { with->remove(roots); });
+    std::vector<std::string> obsolete = with->on_disk.take_obsolete();
+    if (obsolete.empty()) return;
+    pieces_.add([with] { with->on_disk.pieces().close_source(); });
+    removals_.add([with, roots = std::move(obsolete)] { with->remove(roots); });
   });
 }
 
@@ -160,6 +163,7 @@ void log_threads::stop() noexcept {
   if (workers_ != nullptr) workers_->is_stopped = true;
   disk_.stop();
   pieces_.stop();
+  removals_.stop();
   for (net::serial_worker& each : machine_) each.stop();
   workers_.reset();
 }

@@ -15,7 +15,7 @@ namespace artillery::replication::machines {
 
 /// Runs the jobs of a log: one thread has those of the disk, one the machine's, and one a snapshot while it is written.
 /// A digest that resumes applying keeps the machine's thread, and a second one takes over the later jobs.
-/// Another thread reads, receives and deletes snapshots, so that the journal does not wait for that.
+/// One more reads and receives snapshots, and one deletes them, so that the journal waits for neither.
 /// The results go to the inbox. Thread safety: one call at a time.
 class log_threads {
 public:
@@ -44,6 +44,7 @@ private:
   std::shared_ptr<workers> workers_;  // shared with the jobs; null after `stop`
   net::serial_worker disk_;
   net::serial_worker pieces_;
+  net::serial_worker removals_;
   std::array<net::serial_worker, 2> machine_;
   std::size_t current_ = 0;  // in `machine_`
   std::thread snapshot_;
