@@ -30,6 +30,11 @@ bool has_snapshot_at(const position& at, const local_log& log) noexcept {
   return log.stored().snapshot && log.stored().snapshot->at == at;
 }
 
+/// A program fills a state machine in memory at each start, perhaps with other data. Only the snapshot counts.
+void replace_refilled(const machine_result& machine, local_log& log) {
+  if (!machine.is_durable && log.stored().snapshot) log.change(disk::mark_loaded{false});
+}
+
 }  // namespace
 
 void adoption::ask(ticket request, const log_step& step) {
@@ -107,8 +112,10 @@ void adoption::repeat(local_log& log, const log_step& step) {
     const std::uint64_t named = machine_->history.value_or(history_id{}).log;
     if (machine_->is_durable) belongs = machine_->last_applied > 0 && (named == 0 ? belongs : named == log.end().log);
   }
-  is_active_ = !belongs;
-  if (!belongs) log.change(disk::begin_adoption{});
+  if (!belongs) return log.change(disk::begin_adoption{});
+  is_accepted_ = true;
+  if (machine_) replace_refilled(*machine_, log);
+  is_active_ = !log.is_settled();
 }
 
 /// Returns the start of the log that this node has chosen, if it still has that state.
@@ -159,6 +166,7 @@ void adoption::conclude(local_log& log, const log_step& step) {
   const history_id id{at->log, 0, at->index};
   if (machine.history && stored_id_ != id && !mutant(log_mutation::adopts_old_history)) return store_history(id, step);
   log.change(disk::end_adoption{});
+  if (at->log != step.setup.submitter) replace_refilled(machine, log);
   is_accepted_ = true;
   step.out.report(log_level::info, "the log has adopted this node's state machine at entry " +
                                        std::to_string(at->index) +

@@ -43,6 +43,8 @@ void applier::begin_next(local_log& log, const digest_demand& demand, const log_
     note_verdict(log.stored().outvoted_at, log);
   if (should_load(log)) {
     if (is_writing_ || (hashing_ && !mutant(log_mutation::repairs_during_digest)) || !log.is_settled()) return;
+    // L12: only the chain can show that this database is from before its adoption.
+    if (synced_ && applied_ > 0 && !log.stored().must_load && !is_history_checked_) return;
     if (synced_ && !log.stored().must_load) return log.change(disk::mark_loaded{false});  // L6, for its own snapshot
     return load(log, step);
   }
