@@ -27,6 +27,10 @@ struct led_scene : log_scene {
     REQUIRE_FALSE(call->has_value());
     return call;
   }
+  /// Only a busy chain has short leases, and so a fast failover.
+  void make_busy(std::size_t node) {
+    for (const time_point until = world.now() + 3s; world.now() < until; world.run_for(10ms)) submit(node, term);
+  }
   /// Returns the time until this candidate has committed an entry.
   std::chrono::milliseconds takeover(std::size_t node, const sim::log_users::outcome& call) {
     const time_point began = world.now();
@@ -103,12 +107,36 @@ TEST_CASE("a candidate replaces a killed leader at any place of the chain, and s
   const std::size_t next = (first + 1) % 3;
   led_scene scene{log_kind::on_disk, first};
   const auto call = scene.candidate(next);
+  scene.make_busy(first);
   scene.cluster.kill(scene.at(first), false);
   CHECK(scene.takeover(next, call) < 500ms);
   scene.cluster.start(scene.at(first));
   scene.users.lead(scene.at(first));
   scene.world.run_for(10s);
   CHECK_FALSE(scene.submit(next, scene.term_of(call)));
+}
+
+TEST_CASE("a leader whose node leaves hands over", "[log][terms]") {
+  const auto first = GENERATE(std::size_t{0}, std::size_t{1}, std::size_t{2});
+  const std::size_t next = (first + 1) % 3;
+  led_scene scene{log_kind::on_disk, first};
+  const auto call = scene.candidate(next);
+  scene.at(first).process->leave();
+  scene.await([&] {
+    return std::ranges::count(scene.cluster.checks().newest_view().replicas, scene.at(first).directory.id,
+                              [](const auto& each) { return each.id.node; }) == 0;
+  });
+  CHECK(scene.takeover(next, call) <= 100ms);
+}
+
+TEST_CASE("a candidate replaces a busy leader that hangs", "[log][terms]") {
+  const auto first = GENERATE(std::size_t{0}, std::size_t{1}, std::size_t{2});
+  const std::size_t next = (first + 1) % 3;
+  led_scene scene{log_kind::on_disk, first};
+  const auto call = scene.candidate(next);
+  scene.make_busy(first);
+  scene.at(first).process->modules().pause();
+  CHECK(scene.takeover(next, call) < 1s);
 }
 
 TEST_CASE("a term survives the failure of each other replica, with entries in flight", "[log][terms]") {
@@ -127,10 +155,8 @@ TEST_CASE("a leader that was deposed while paused appends nothing", "[log][terms
   led_scene scene;
   const auto call = scene.candidate(1);
   scene.at(0).process->modules().pause();
-  const time_point paused_at = scene.world.now();
   const auto late = scene.users.submit_with(scene.at(0), {.term = scene.term});
   scene.term_of(call);
-  CHECK(scene.world.now() - paused_at < 3s);
   scene.at(0).process->modules().resume();
   CHECK(scene.answer(late).error == errc::not_leader);
   scene.answer(scene.deposed);

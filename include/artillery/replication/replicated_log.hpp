@@ -130,7 +130,7 @@ public:
   /// replica becomes the leader, and it never deposes a healthy one. From the first term on, every entry needs a term.
   /// Completes: when this node's state machine has all entries of earlier terms; at once if this node leads already.
   /// Signature: void(std::error_code, std::uint64_t), with the term. Terms rise, but are not consecutive.
-  /// Errors: `errc::unsupported_version` (a node runs 0.3 or older), `errc::would_overflow`, `errc::not_running`,
+  /// Errors: `errc::unsupported_version` (before the first term only), `errc::would_overflow`, `errc::not_running`,
   /// `errc::invalid_configuration` (the node is a follower).
   /// Cancellation: all types. It withdraws the candidacy.
   template <class Token>

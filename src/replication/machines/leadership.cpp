@@ -15,6 +15,7 @@ namespace {
 
 constexpr duration claim_timeout = std::chrono::seconds{5};
 constexpr duration claim_pause = std::chrono::milliseconds{20};
+constexpr duration older_head_pause = std::chrono::seconds{1};
 /// After a failed entry, the leader's program has this long to ask for the next term before the other candidates do.
 constexpr duration reclaim_time = std::chrono::milliseconds{50};
 /// Limits the wait for a preferred candidate that neither begins a term nor declines.
@@ -67,6 +68,8 @@ void leadership::cancel(ticket request) {
 }
 
 void leadership::refuse(std::error_code error, const log_step& step) {
+  // An old node that joins a log with terms must not end the candidacies: they are needed as soon as it is gone.
+  if (error == errc::unsupported_version && known_.term().number != 0) return;
   for (const ticket each : std::exchange(candidates_, {})) step.out.barrier_passed(each, error, 0);
 }
 
@@ -189,6 +192,7 @@ void leadership::campaign(const surroundings& around, const log_step& step) {
   // A candidate that lags would keep a current one from leading.
   if (own.applied < std::min(seen.newest, around.newest) && !mutant(term_mutation::leads_before_current)) return;
   if (gives_way(seen.since, around.peers, step) || !step.is_due(claims_at_)) return;
+  if (mutant(term_mutation::deposes_healthy_leader)) claims_at_ = step.now + std::chrono::seconds{2};
   claim_ = step.next_ticket();
   step.out.append(claim_,
                   {.log = own.log,
@@ -222,7 +226,10 @@ bool leadership::appended(ticket which, const append_outcome& outcome, const log
   if (outcome.error) {
     known_.doubt();
     claims_at_ = step.now + claim_pause;
-    if (outcome.error == errc::unsupported_version) refuse(outcome.error, step);
+    if (outcome.error == errc::unsupported_version) {
+      claims_at_ = step.now + older_head_pause;
+      refuse(outcome.error, step);
+    }
   } else {
     known_.note({outcome.term, step.chain.self.id.node, step.setup.submitter}, step);
     held_ = held_term{outcome.term, outcome.first - 1};
