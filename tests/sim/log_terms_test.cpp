@@ -121,12 +121,13 @@ TEST_CASE("a leader whose node leaves hands over", "[log][terms]") {
   const std::size_t next = (first + 1) % 3;
   led_scene scene{log_kind::on_disk, first};
   const auto call = scene.candidate(next);
+  scene.make_busy(first);
   scene.at(first).process->leave();
-  scene.await([&] {
-    return std::ranges::count(scene.cluster.checks().newest_view().replicas, scene.at(first).directory.id,
-                              [](const auto& each) { return each.id.node; }) == 0;
-  });
-  CHECK(scene.takeover(next, call) <= 100ms);
+  const time_point began = scene.world.now();
+  // A simulated log checks the view only at a step, or every 100 ms.
+  for (int i = 0; i < 3; ++i) scene.with_core(next, [](auto&) {});
+  scene.takeover(next, call);
+  CHECK(scene.world.now() - began <= 100ms);
 }
 
 TEST_CASE("a candidate replaces a busy leader that hangs", "[log][terms]") {

@@ -86,7 +86,10 @@ void peer_reports::note(const machine_report& report, const machine_report& own,
   if (!known.is_replica) known.who = report.self;
   known.heard_at = now;
   known.is_new = false;
+  const term_report before = known.report.term;
   known.report = report;
+  // A request may overtake a reply, and a hand-over waits for this part.
+  if (before.has_ended && !report.term.has_ended && before.number == report.term.number) known.report.term = before;
   if (own.is_follower && report.has_blocking_digest) known.report.offer = digest_offer::none;
 }
 
