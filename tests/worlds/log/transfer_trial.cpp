@@ -37,7 +37,13 @@ bool transfer_trial::run_by_seed() {
 
 void transfer_trial::run(machine& receiver, transfer_fault fault) {
   log_checks& checks = cluster_.checks_of_log();
-  if (!prepare(receiver)) return;
+  for (machine* each : machines_) {
+    if (fault == transfer_fault::slow_writer) each->ailments = {.snapshot_takes = 12s, .snapshot_progresses = true};
+  }
+  if (!prepare(receiver)) {
+    for (machine* each : machines_) each->ailments = {};
+    return;
+  }
   cluster_.note("transfers_disturbed", receiver);
   world_.note("kind of transfer fault", static_cast<std::uint64_t>(fault));
   cluster_.kill(receiver, false);
@@ -47,9 +53,6 @@ void transfer_trial::run(machine& receiver, transfer_fault fault) {
   const std::uint64_t written_before = written_on_disks();
   if (fault == transfer_fault::full_receiver)
     receiver.directory.entries.files.set_capacity(receiver.log.snapshot_padding / 2);
-  for (machine* each : machines_) {
-    if (fault == transfer_fault::slow_writer) each->ailments = {.snapshot_takes = 12s, .snapshot_progresses = true};
-  }
   cluster_.start(receiver);
   if (fault == transfer_fault::full_receiver) {
     await([&] { return log_status_at(&receiver).problem.find("cannot be stored") != std::string::npos; });
@@ -81,6 +84,9 @@ bool transfer_trial::prepare(const machine& writer) {
   if (!*entry || (*entry)->error) return false;
   std::vector<log_users::outcome> calls;
   for (const machine* each : machines_) calls.push_back(users_.snapshot(*each));
+  if (writer.ailments.snapshot_progresses) world_.run_for(writer.ailments.snapshot_takes - 1s);
+  if (log_status_at(&writer).problem.find("snapshot_timeout") != std::string::npos)
+    cluster_.checks_of_log().fail(writer, "reports a snapshot as stuck that makes progress");
   if (!await([&] { return std::ranges::all_of(calls, [](const auto& each) { return *each && !(*each)->error; }); }))
     cluster_.checks_of_log().fail(writer, "or of another node writes no snapshot on request");
   world_.run_for(writer.log.config.snapshot_timeout + 1s);  // those of state machines on disk expire
@@ -105,8 +111,17 @@ void transfer_trial::interrupt(machine& receiver, machine& donor, transfer_fault
     case transfer_fault::restarted_donor: {
       machine& ended = fault == transfer_fault::restarted_donor ? donor : receiver;
       cluster_.kill(ended, true);
-      world_.run_for(outage);
-      return cluster_.start(ended);
+      world_.run_for(outage / 2);
+      users_.submit(&ended == &donor ? receiver : donor);
+      world_.run_for(outage / 2);
+      cluster_.start(ended);
+      if (&ended == &receiver) return;
+      // A newer snapshot is requested before the receiver makes contact.
+      receiver.process->modules().pause();
+      world_.run_for(3s);
+      users_.snapshot(donor);
+      world_.run_for(1s);
+      return receiver.process->modules().resume();
     }
     case transfer_fault::paused_receiver:
     case transfer_fault::newer_snapshot:
