@@ -90,7 +90,7 @@ TEST_CASE("a spare node gets a snapshot, follows the views, and becomes a copy",
   CHECK(nodes.of.all.until([&] { return nodes.node_of("d").status().replica.machine == machine_state::complete; }));
 }
 
-TEST_CASE("a follower gets a snapshot, and follows through a failover and its own restart", "[node][log]") {
+TEST_CASE("a follower gets a snapshot, survives a failover and a restart, and can be promoted", "[node][log]") {
   nodes_with_logs nodes;
   const std::string before = nodes.outgrow_journals();
   running_log& follower = nodes.start("f", 0);
@@ -108,6 +108,11 @@ TEST_CASE("a follower gets a snapshot, and follows through a failover and its ow
   CHECK(std::filesystem::exists(nodes.of.folder("f") + "/chain/machine/snapshot"));
   CHECK(nodes.start("f", 0).text() == before + "fb");
   CHECK(nodes.at("f").log->status().snapshot_bytes_received == 0);
+  CHECK(std::ranges::count(nodes.node_of("f").health().findings, finding_code::data_unused, &finding::code) == 0);
+  nodes.kill("f");
+  running_log& promoted = nodes.start("f", 3);
+  REQUIRE(nodes.of.all.until([&] { return promoted.log->try_barrier(); }));
+  CHECK(promoted.machine.text() == before + "fb");
 }
 
 TEST_CASE("a follower needs no state machine and no directory, and may get its log late", "[node][log]") {

@@ -62,6 +62,15 @@ bool has_foreign_files(const std::string& folder) {
   return false;
 }
 
+/// Whether the folder has the files of a replicated log, but none of a replica.
+bool is_folder_of_follower(const std::string& folder) {
+  std::error_code error;
+  for (fs::directory_iterator each{folder, error}; !error && each != fs::directory_iterator{}; each.increment(error)) {
+    if (each->path().filename() != "lock" && each->path().filename() != "machine") return false;
+  }
+  return is_folder(folder + "/machine");
+}
+
 std::string log_folder_of(const node_settings& settings) {
   return settings.chains == 0 ? "/chain" : "/root";
 }
@@ -215,7 +224,8 @@ std::vector<std::string> unused_logs_in(const std::string& path, const node_sett
   for (const char* each : {"/alone", "/alone.unused", "/chain.unused"}) {
     if (is_unmoved_folder(path, each)) found.push_back(path + each);
   }
-  if (!settings.stores_objects && is_folder(path + "/chain")) found.push_back(path + "/chain");
+  if (!settings.stores_objects && is_folder(path + "/chain") && !is_folder_of_follower(path + "/chain"))
+    found.push_back(path + "/chain");
   return found;
 }
 
