@@ -93,6 +93,16 @@ TEST_CASE("a leader hands over to its successor, after its open entries", "[log]
   CHECK(scene.takeover(successor, calls.at(successor - 1)) <= 100ms);
 }
 
+TEST_CASE("a candidate replaces an idle leader that hangs, within the timeout of a call", "[log][terms]") {
+  const auto first = GENERATE(std::size_t{0}, std::size_t{1}, std::size_t{2});
+  const std::size_t next = (first + 1) % 3;
+  led_scene scene{log_kind::on_disk, first};
+  const auto call = scene.candidate(next);
+  scene.world.run_for(10s);
+  scene.at(first).process->modules().pause();
+  CHECK(scene.takeover(next, call) < 3500ms);
+}
+
 TEST_CASE("a successor that is no candidate, or no replica, delays nobody", "[log][terms]") {
   const bool exists = GENERATE(true, false);
   const auto next = GENERATE(std::size_t{0}, std::size_t{1});

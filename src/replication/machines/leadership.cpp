@@ -20,6 +20,9 @@ constexpr duration older_head_pause = std::chrono::seconds{1};
 constexpr duration reclaim_time = std::chrono::milliseconds{50};
 /// Limits the wait for a preferred candidate that neither begins a term nor declines.
 constexpr duration successor_time_max = std::chrono::milliseconds{250};
+/// An idle node reports once per second.
+constexpr duration leader_silence_max = std::chrono::milliseconds{1500};
+constexpr duration leader_probe_interval = std::chrono::milliseconds{250};
 constexpr duration isolation_probe_timeout = std::chrono::seconds{2};
 
 /// Returns an empty text if no other node runs release 0.3.
@@ -111,6 +114,7 @@ void leadership::flush(const surroundings& around, const log_step& step) {
     // Such a term is of an earlier run, or of a claim whose outcome was unknown.
     if (known_.term().number != 0 && known_.term().leader == step.chain.self.id.node) known_.end();
     campaign(around, step);
+    probe_silent_leader(around, step);
   }
   answer_calls(around.entries.term(), step);
   known_.flush(step);
@@ -204,6 +208,18 @@ void leadership::campaign(const surroundings& around, const log_step& step) {
                   step.now + claim_timeout);
 }
 
+/// An idle chain detects a hanging replica quickly only after a write, and only the leader writes entries. So a
+/// candidate sends an empty append, which changes nothing. The chain decides whether the leader has failed.
+void leadership::probe_silent_leader(const surroundings& around, const log_step& step) {
+  if (candidates_.empty() || claim_ != 0 || !around.peers.is_at_replica()) return;
+  const std::optional<node_id> leader = known_.leader(step.chain);
+  if (!leader || !around.peers.knows(*leader)) return;
+  if (!step.is_due(std::max(around.peers.last_report_at(*leader) + leader_silence_max, claims_at_))) return;
+  claim_ = step.next_ticket();
+  claims_at_ = step.now + leader_probe_interval;
+  step.out.append(claim_, {.log = around.own.log, .has_machines = step.setup.has_machine}, step.now + claim_timeout);
+}
+
 /// The successor goes first, and the former leader last. A replica declines by a report that shows the end of the term,
 /// but no candidacy.
 bool leadership::gives_way(time_point since, const peer_reports& peers, const log_step& step) const {
@@ -230,7 +246,7 @@ bool leadership::appended(ticket which, const append_outcome& outcome, const log
       claims_at_ = step.now + older_head_pause;
       refuse(outcome.error, step);
     }
-  } else {
+  } else if (outcome.term != 0) {  // not a probe
     known_.note({outcome.term, step.chain.self.id.node, step.setup.submitter}, step);
     held_ = held_term{outcome.term, outcome.first - 1};
   }

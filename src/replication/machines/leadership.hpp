@@ -79,13 +79,14 @@ private:
   [[nodiscard]] bool is_isolated(held_term& held, const peer_reports& peers, const log_step& step);
   void end_term(std::uint64_t number, node_id successor, const char* cause, const log_step& step);
   void campaign(const surroundings& around, const log_step& step);
+  void probe_silent_leader(const surroundings& around, const log_step& step);
   [[nodiscard]] bool gives_way(time_point since, const peer_reports& peers, const log_step& step) const;
   void answer_calls(const term_entries& entries, const log_step& step);
 
   known_term known_;
   std::optional<held_term> held_;
   std::optional<vacancy> vacancy_;
-  ticket claim_ = 0;  // the append that begins a term
+  ticket claim_ = 0;  // the append that begins a term, or probes the chain
   time_point claims_at_ = time_point::min();
   bool has_met_0_3_ = false;
 

@@ -58,6 +58,8 @@ public:
   }
 
   [[nodiscard]] bool knows(const node_id& node) const { return peers_.contains(node); }
+  /// Returns when the last report of a node arrived, or else when it became a replica. `knows(node)` must hold.
+  [[nodiscard]] time_point last_report_at(const node_id& node) const { return peers_.at(node).heard_at; }
   /// Returns the newest call at which this replica ran no log; otherwise 0.
   [[nodiscard]] ticket last_refused_call(const node_id& node) const {
     const auto found = peers_.find(node);
