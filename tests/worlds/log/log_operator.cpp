@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "worlds/log/follower_checks.hpp"
 #include "worlds/log/log_users.hpp"
 
 namespace artillery::sim {
@@ -41,10 +42,12 @@ std::optional<std::uint64_t> flaw_of_majority(const std::vector<machine*>& machi
 }  // namespace
 
 bool follow_advice_of_logs(node_cluster& cluster, const std::vector<machine*>& machines) {
+  std::vector<machine*> copies = machines;
+  std::erase_if(copies, is_follower);
   const bool has_copy = std::ranges::any_of(
-      machines, [](const machine* each) { return log_status_at(each).state == replication::machine_state::complete; });
-  const std::uint64_t kept_flaw = flaw_of_majority(machines).value_or(least_flaw(machines, has_copy));
-  const bool has_lone_doubter = std::ranges::count_if(machines, [](const machine* each) {
+      copies, [](const machine* each) { return log_status_at(each).state == replication::machine_state::complete; });
+  const std::uint64_t kept_flaw = flaw_of_majority(copies).value_or(least_flaw(copies, has_copy));
+  const bool has_lone_doubter = std::ranges::count_if(copies, [](const machine* each) {
                                   return log_advises(each, "restart the right one");
                                 }) == 1;
   bool has_acted = false;
@@ -53,8 +56,8 @@ bool follow_advice_of_logs(node_cluster& cluster, const std::vector<machine*>& m
     const bool moves_away = log_advises(each, "folder 'machine' away");
     const bool is_outvoted = log_advises(each, "machine/diverged");
     const bool is_refused = has_copy && log_status_at(each).state == replication::machine_state::failed;
-    const bool is_wrong =
-        log_advises(each, "the wrong node") && (is_refused || log_at(*each)->workers().state().flaw != kept_flaw);
+    const bool is_wrong = log_advises(each, "the wrong node") &&
+                          (is_refused || is_follower(each) || log_at(*each)->workers().state().flaw != kept_flaw);
     const bool restarts = (!has_copy && log_advises(each, "restart the nodes")) ||
                           (has_lone_doubter && log_advises(each, "restart the right one"));
     if (!has_ended && !is_outvoted && !is_wrong && !restarts) continue;
