@@ -5,6 +5,7 @@
 #include <rocksdb/convenience.h>
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/options_util.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -67,6 +68,13 @@ void make_durable(const fs::path& path) {
   if (error != 0) throw std::system_error{error, std::generic_category(), "cannot fsync " + path.string()};
 }
 
+/// Returns the file system on which `path` is, or would be created.
+dev_t device_of(fs::path path) {
+  struct stat about{};
+  while (::stat(path.c_str(), &about) != 0 && path.has_relative_path()) path = path.parent_path();
+  return about.st_dev;
+}
+
 void make_empty_folder(const fs::path& path) {
   fs::remove_all(path);
   fs::create_directories(path);
@@ -105,6 +113,14 @@ bool database_folder::is_empty() const {
   return !fs::exists(path_) || fs::is_empty(path_);
 }
 
+void database_folder::check_file_system(const fs::path& folder) const {
+  if (device_of(path_) != device_of(path_.parent_path()))
+    throw std::runtime_error{path_.string() + " is a mount point: move the database into a subfolder"};
+  if (device_of(path_) != device_of(normal_path(folder)))
+    throw std::runtime_error{folder.string() + " must be on the file system of " + path_.string() +
+                             ", since snapshots are hard links"};
+}
+
 void database_folder::check_options() const {
   const auto refuse = [&](const std::string& reason) {
     throw std::runtime_error{"cannot use the database in " + path_.string() + ": " + reason};
@@ -141,21 +157,19 @@ std::unique_ptr<rocksdb::DB> database_folder::open() const {
   return db;
 }
 
-void database_folder::stage(const fs::path& checkpoint, rocksdb::WriteBatch& changes,
-                            const std::function<void()>& report_progress) const {
+std::unique_ptr<rocksdb::DB> database_folder::stage(const fs::path& checkpoint,
+                                                    const std::function<void()>& report_progress) const {
   fs::remove_all(replaced_);  // if both folders exist, the constructor relies on the staged one
   make_empty_folder(staged_);
   for (const fs::directory_entry& file : fs::directory_iterator{checkpoint}) {
     link_or_copy(file, staged_ / file.path().filename());
     report_progress();
   }
-  const std::unique_ptr<rocksdb::DB> db = open_database(staged_, open_mode::write);
-  check(db->Write({}, &changes));
-  check(db->SyncWAL());
-  make_durable(staged_);
+  return open_database(staged_, open_mode::write);
 }
 
 void database_folder::switch_to_staged() const {
+  make_durable(staged_);
   if (fs::exists(path_)) fs::rename(path_, replaced_);
   fs::rename(staged_, path_);
 }

@@ -32,6 +32,13 @@ std::optional<std::string> read_row(rocksdb::DB& db, std::string_view key) {
   return value;
 }
 
+/// RocksDB verifies the checksum of each block that it reads.
+void verify_rows(rocksdb::DB& db, replication::snapshot_reader& in) {
+  const std::unique_ptr<rocksdb::Iterator> row{db.NewIterator({})};
+  for (row->SeekToFirst(); row->Valid(); row->Next()) in.report_progress();
+  check(row->status());
+}
+
 /// Collects entries in one batch. An invalid entry must not reach `DB::Write`, which would fail at every node.
 struct batch_collector final : rocksdb::WriteBatch::Handler {
   /// Adds the whole entry, or nothing.
@@ -129,10 +136,13 @@ void rocksdb_machine::write_snapshot(replication::snapshot_writer& out) {
 }
 
 void rocksdb_machine::load_snapshot(std::uint64_t index, replication::snapshot_reader& in) {
-  rocksdb::WriteBatch changes;
-  check(changes.Put(index_key, std::to_string(index)));
-  check(changes.Delete(history_key));  // it belongs to the node that made the checkpoint
-  folder_.stage(in.folder(), changes, [&] { in.report_progress(); });
+  std::unique_ptr<rocksdb::DB> staged = folder_.stage(in.folder(), [&] { in.report_progress(); });
+  // The log's checksums miss damage from before the checkpoint. With no data to lose, the next digest is soon enough.
+  if (applied_ != 0 || !options_.has_digests) verify_rows(*staged, in);
+  check(staged->Put({}, index_key, std::to_string(index)));
+  check(staged->Delete({}, history_key));  // it belongs to the node that made the checkpoint
+  check(staged->SyncWAL());
+  staged.reset();
   reopen(true);
   is_damaged_ = false;
 }

@@ -16,7 +16,7 @@ usage: example_rocksdb --dir PATH --listen IP:PORT [OPTION...]
   --expect N               replicas of a new cluster (default: 1); 2 or more to join one; 0 for a follower
   --cluster NAME           (default: rocksdb-example)
   --name NAME              (default: the last part of --dir)
-  --database PATH          folder of the RocksDB, best on the file system of --dir
+  --database PATH          folder of the RocksDB, on the file system of --dir
   --socket PATH            for `artillery --socket`
   --adopt                  begins the log with the existing database
   --no-digests             does not compare the copies, which reads the whole database

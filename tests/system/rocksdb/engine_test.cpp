@@ -158,6 +158,16 @@ TEST_CASE("a checkpoint is loaded by hard links, beside a reader, and stays unch
   for (const auto& [path, content] : before) CHECK(fs::hard_link_count(path) == (path.extension() == ".sst" ? 2 : 1));
 }
 
+TEST_CASE("a checkpoint with a damaged table does not replace a database") {
+  sample_snapshot snapshot;
+  for (const fs::directory_entry& each : fs::directory_iterator{snapshot.folder()})
+    if (each.path().extension() == ".sst") std::fstream{each.path()} << "damage";
+  rocksdb_machine machine{snapshot.scratch.file("db")};
+  apply_next(machine, entry_of("old"));
+  CHECK_THROWS_WITH(machine.load_snapshot(2, snapshot), Catch::Contains("Corruption"));
+  CHECK(machine.get("k") == "old");
+}
+
 TEST_CASE("a crash during a load leaves the old RocksDB or the new one") {
   sample_snapshot snapshot;
   const std::string path = snapshot.scratch.file("db");
