@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstddef>
 #include <cstdint>
 
 namespace artillery::sim {
@@ -37,10 +36,11 @@ duration digest_trial::cost() const {
 
 void digest_trial::load() {
   const machine& writer = *machines_.front();
-  const auto entries = static_cast<duration::rep>(2 * writer.log.config.digest_interval);
-  for (duration::rep i = 0; i < entries; ++i) {
-    users_.submit(writer, 0);
-    world_.run_for(cost() / entries);
+  // Groups seldom end at a multiple, where an idle node would join the digest of another one.
+  constexpr int groups = 3;
+  for (int group = 0; group < groups; ++group) {
+    for (std::uint64_t i = 0; i <= 2 * writer.log.config.digest_interval / groups; ++i) users_.submit(writer, 0);
+    world_.run_for(cost() / groups);
   }
 }
 
@@ -52,9 +52,10 @@ void digest_trial::run() {
   for (int round = 0; round < rounds; ++round) load();
   if (digests.total() - before > 5 * digests.longest()) checks_.fail(last, "hashes most of the time");
   last.ailments.diverges = true;
+  const auto serves = [&] { return log_status_at(&last).state != replication::machine_state::failed; };
   // Two nodes may choose levels that differ by one.
-  for (int round = 0; round < 4 * rounds && log_status_at(&last).diverged_at == 0; ++round) load();
-  if (log_status_at(&last).diverged_at == 0) checks_.fail(last, "misses a divergence under load");
+  for (int round = 0; round < 4 * rounds && serves(); ++round) load();
+  if (serves()) checks_.fail(last, "has diverged, but is not outvoted under load");
 }
 
 }  // namespace artillery::sim

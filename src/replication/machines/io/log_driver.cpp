@@ -158,6 +158,7 @@ void log_driver::take_step(time_point now) {
   core_.flush(at);
   space_->claim(core_.claim());
   ending_ = core_.ending();
+  if (!status_waits_.empty()) status_waits_.note(core_.stamp());
   applied_.publish(core_.applied_position());
   chain_->set_copy(core_.facts());
   chain_->set_awaited(core_.is_awaited());
@@ -183,7 +184,7 @@ void log_driver::follow(const machines::host_state& host) {
 void log_driver::hand_on_events() {
   if (ending_) return stop(ending_->error);
   pass_on_results(errc::not_running);
-  if (!status_waits_.empty() && status_waits_.take_stamp(core_.stamp())) status_waits_.update(status());
+  if (status_waits_.is_due()) status_waits_.update(status());
 }
 
 void log_driver::pass_on_results(std::error_code ended) {

@@ -3,7 +3,6 @@
 #include <asio/error.hpp>
 #include <cstddef>
 #include <map>
-#include <optional>
 #include <system_error>
 #include <utility>
 
@@ -20,16 +19,20 @@ public:
   void add(ticket number, status_call call) {
     if (waiting_.size() >= waiting_max_) return call.fail(errc::would_overflow);
     waiting_.emplace(number, std::move(call));
-    compared_at_.reset();
+    is_due_ = true;
   }
   void cancel(ticket number) {
     if (auto found = waiting_.extract(number)) found.mapped().fail(asio::error::operation_aborted);
   }
   [[nodiscard]] bool empty() const noexcept { return waiting_.empty(); }
+  void note(const status_stamp& now) noexcept {
+    if (std::exchange(stamp_, now) != now) is_due_ = true;
+  }
   /// Whether `update` is needed.
-  [[nodiscard]] bool take_stamp(const status_stamp& now) noexcept { return std::exchange(compared_at_, now) != now; }
+  [[nodiscard]] bool is_due() const noexcept { return is_due_; }
 
   void update(const log_status& now) {
+    is_due_ = false;
     for (auto at = waiting_.begin(); at != waiting_.end();) {
       const auto each = at++;
       if (is_status_change(*each->second.known, now)) waiting_.extract(each).mapped().done({}, now);
@@ -44,7 +47,8 @@ public:
 private:
   std::size_t waiting_max_;
   std::map<ticket, status_call> waiting_;
-  std::optional<status_stamp> compared_at_;
+  status_stamp stamp_;
+  bool is_due_ = false;
 };
 
 }  // namespace artillery::replication::machines
