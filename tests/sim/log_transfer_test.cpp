@@ -99,6 +99,16 @@ TEST_CASE("two receivers share one snapshot, and the rate of its donor", "[log][
   CHECK(scene.world.now() - began < 9s);
 }
 
+TEST_CASE("the leader writes a snapshot only if no other node does", "[log][sim]") {
+  const std::size_t leader = GENERATE(0U, 1U, 2U);
+  const bool others_fail = GENERATE(false, true);
+  transfer_scene scene;
+  REQUIRE(!scene.answer(scene.users.lead(scene.at(leader))).error);
+  scene.world.run_for(2s);
+  for (std::size_t i = 0; i < 3; ++i) scene.at(i).ailments.throws = others_fail && i != leader;
+  CHECK((scene.send_half() == leader) == others_fail);
+}
+
 TEST_CASE("a snapshot is written on request, once for each index", "[log][sim]") {
   log_scene scene{GENERATE(log_kind::in_memory, log_kind::on_disk)};
   const auto request = [&] { return scene.answer(scene.users.snapshot(scene.at(0))); };

@@ -12,22 +12,26 @@ namespace {
 
 constexpr duration donor_wait_min = std::chrono::seconds{1};
 
-/// Whether a stored snapshot may become available, once all nodes have reported in this view.
-bool may_be_offered(std::uint64_t lowest, const peer_reports& peers) {
+/// Whether a better donor than `next` may appear, once all nodes have reported in this view.
+bool may_improve(const node_id& next, const snapshot_need& need, const peer_reports& peers) {
   bool is_found = !peers.knows_all();
-  peers.visit_others([&](const node_id& /*node*/, const machine_report& each, bool /*is_replica*/) {
-    if (each.state == machine_state::complete && each.offers.index >= lowest) is_found = true;
+  peers.visit_others([&](const node_id& node, const machine_report& each, bool /*is_replica*/) {
+    if (each.state == machine_state::complete && node != next &&
+        (each.offers.index >= need.lowest || next == need.leader))
+      is_found = true;
   });
   return is_found;
 }
 
 }  // namespace
 
-void donor_choice::update(std::uint64_t lowest, const partial_snapshot& part, const peer_reports& peers,
+void donor_choice::update(const snapshot_need& need, const partial_snapshot& part, const peer_reports& peers,
                           const log_step& step) {
   constexpr std::uint32_t attempts_min = 3;
+  const std::uint64_t lowest = need.lowest;
   is_searching_ = false;
   if (donor_ && last_piece_at_) return;
+  if (former_.is_none()) former_ = need.leader;
   const auto find = [&](const auto& fits) { return peers.source(former_, step.chain, fits); };
   const auto is_complete = [lowest](const machine_report& each) {
     return each.state == machine_state::complete && each.applied >= lowest;
@@ -50,7 +54,7 @@ void donor_choice::update(std::uint64_t lowest, const partial_snapshot& part, co
   const auto next = stored && prefers_stored_ ? stored : find(is_complete);
   is_searching_ = next && searches(part, peers, step);
   if (!next || is_searching_) return;
-  if (!stored && prefers_stored_ && may_be_offered(lowest, peers)) {
+  if (!stored && prefers_stored_ && may_improve(next->id.node, need, peers)) {
     if (!waits_since_) waits_since_ = step.now;
     if (!step.is_due(*waits_since_ + donor_wait_min)) return;
   }

@@ -8,12 +8,17 @@
 
 namespace artillery::replication::machines {
 
+struct snapshot_need {
+  std::uint64_t lowest = 0;  ///< the index that the snapshot must include; 0 if none is needed now
+  node_id leader{};          ///< is asked last to write one, since all writes wait for its state machine
+};
+
 /// Chooses the node that is asked for a snapshot. Snapshots of different nodes differ, so a transfer waits for its
 /// donor for about as long as a new one would take.
 class donor_choice {
 public:
   /// Call this while no request is in flight. `part`: what has arrived; its size is 0 if there is nothing.
-  void update(std::uint64_t lowest, const partial_snapshot& part, const peer_reports& peers, const log_step& step);
+  void update(const snapshot_need& need, const partial_snapshot& part, const peer_reports& peers, const log_step& step);
 
   void note_piece(bool is_first, time_point now) noexcept;
   /// The donor writes a snapshot, or serves other nodes first.

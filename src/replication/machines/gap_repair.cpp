@@ -11,7 +11,7 @@ void gap_repair::flush(const copy_gap& gap, const machine_report& own, const pee
       gap.entries_from != 0 &&
       (download_.is_active() || (!fetch(gap.entries_from, own, peers, step) && peers.knows_all()));
   const std::uint64_t lowest = std::max(lacks_entries ? gap.entries_from : 0, gap.snapshot_from);
-  if (step.setup.has_machine && !gap.uses_snapshot) download_.flush(lowest, own, peers, log, step);
+  if (step.setup.has_machine && !gap.uses_snapshot) download_.flush({lowest, gap.leader}, own, peers, log, step);
 
   problem_.clear();
   const bool is_refused = download_.is_refused(step);

@@ -15,6 +15,7 @@ struct copy_gap {
   std::uint64_t entries_from = 0;   ///< the entry after the journal
   std::uint64_t snapshot_from = 0;  ///< the machine needs a snapshot that includes this entry
   bool uses_snapshot = false;       ///< the file, or the state, may not be replaced now
+  node_id leader{};                 ///< of the newest term
 };
 
 /// Closes a gap from other nodes: with entries of a journal, or else with a snapshot.

@@ -434,7 +434,8 @@ void log_core::catch_up(const machine_report& own, const log_step& step) {
       is_wrong() || delays_first_snapshot(follower_, own, peers_) || (applier_.works() && !applier_.has_tried_digest());
   repair_.flush({.entries_from = takes_entries() && next < follower_.bounds().first ? next : 0,
                  .snapshot_from = snapshot_from,
-                 .uses_snapshot = keeps_state || applier_.uses_snapshot(log_) || !log_.is_settled()},
+                 .uses_snapshot = keeps_state || applier_.uses_snapshot(log_) || !log_.is_settled(),
+                 .leader = follower_.bounds().term.leader},
                 own, peers_, log_, step);
 }
 

@@ -11,7 +11,7 @@
 
 namespace artillery::replication::machines {
 
-void snapshot_download::flush(std::uint64_t lowest, const machine_report& own, const peer_reports& peers,
+void snapshot_download::flush(const snapshot_need& need, const machine_report& own, const peer_reports& peers,
                               local_log& log, const log_step& step) {
   constexpr std::size_t writes_max = 4;
   if (const auto damaged = std::exchange(damaged_, std::nullopt); damaged && choice_.donor()) {
@@ -19,16 +19,16 @@ void snapshot_download::flush(std::uint64_t lowest, const machine_report& own, c
                   encode_peer_message({.what = peer_message::kind::damaged, .from = own, .snapshot = *damaged}));
     choice_.leave(true);
   }
-  if (lowest == 0) return rest(own, log.stored(), step);
+  if (need.lowest == 0) return rest(own, log.stored(), step);
   if (!is_running_ && !begin(log.stored(), step)) return;
-  if (of_.size != 0 && of_.at.index < lowest) continue_with({});
+  if (of_.size != 0 && of_.at.index < need.lowest) continue_with({});
   while (writes_.size() < writes_max) {
     const std::uint64_t offset = pieces_.taken();
     std::optional<bytes> next = pieces_.take();
     if (!next) break;
     writes_.emplace(step.run(disk::write_piece{of_, offset, *std::move(next)}), of_);
   }
-  if (of_.size == 0 || bytes_left() != 0) return request_pieces(lowest, own, peers, step);
+  if (of_.size == 0 || bytes_left() != 0) return request_pieces(need, own, peers, step);
   if (!writes_.empty()) return;
   log.change(disk::accept_received{});
   choice_.leave(true);  // if the state machine cannot load it, another node supplies the next one
@@ -58,17 +58,17 @@ void snapshot_download::rest(const machine_report& own, const stored_state& stor
   if (stored.partial && erasing_ == 0 && step.is_due(continues_at_)) erasing_ = step.run(disk::erase_partial{});
 }
 
-void snapshot_download::request_pieces(std::uint64_t lowest, const machine_report& own, const peer_reports& peers,
+void snapshot_download::request_pieces(const snapshot_need& need, const machine_report& own, const peer_reports& peers,
                                        const log_step& step) {
   const bool may_ask = step.is_due(continues_at_);
-  if (may_ask && !pieces_.has_calls()) choice_.update(lowest, {of_, pieces_.taken()}, peers, step);
+  if (may_ask && !pieces_.has_calls()) choice_.update(need, {of_, pieces_.taken()}, peers, step);
   interruption_ = choice_.is_interrupted(step)
                       ? "the node that was sending a snapshot does not answer. The transfer resumes if it returns "
                         "soon, and otherwise starts again from another node"
                       : "";
   if (!may_ask || !choice_.donor()) return;
   while (const auto next = pieces_.next_request(of_.size == 0 ? UINT64_MAX : of_.size, step)) {
-    peer_message request{peer_message::kind::snapshot, own, lowest, of_, next->offset};
+    peer_message request{peer_message::kind::snapshot, own, need.lowest, of_, next->offset};
     request.length = next->length;
     step.out.call(next->call, choice_.donor()->at, encode_peer_message(request));
   }

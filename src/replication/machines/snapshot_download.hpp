@@ -16,8 +16,8 @@ namespace artillery::replication::machines {
 /// Fetches a snapshot from another node, and stores it (L6). It continues the part that is on disk.
 class snapshot_download {
 public:
-  /// `lowest`: the index that the snapshot must include; 0 if none is needed now. The log must be settled.
-  void flush(std::uint64_t lowest, const machine_report& own, const peer_reports& peers, local_log& log,
+  /// The log must be settled.
+  void flush(const snapshot_need& need, const machine_report& own, const peer_reports& peers, local_log& log,
              const log_step& step);
   void call_ended(ticket which, const std::optional<peer_message>& reply, const log_step& step);
   void on_written(ticket which, const disk_result& result, const log_step& step);
@@ -36,7 +36,8 @@ public:
 private:
   [[nodiscard]] bool begin(const stored_state& stored, const log_step& step);
   void rest(const machine_report& own, const stored_state& stored, const log_step& step);
-  void request_pieces(std::uint64_t lowest, const machine_report& own, const peer_reports& peers, const log_step& step);
+  void request_pieces(const snapshot_need& need, const machine_report& own, const peer_reports& peers,
+                      const log_step& step);
   [[nodiscard]] bool take_piece(std::uint64_t offset, const peer_message& reply, const log_step& step);
   void continue_with(const partial_snapshot& part);
   void stop();
