@@ -90,6 +90,7 @@ TEST_CASE("a log with entries refuses a database, also at a later start without 
     const log_answer<std::uint64_t> too_late{of.all.context};
     earlier.log->async_adopt(too_late);
     CHECK(too_late.error() == errc::invalid_argument);
+    CHECK(earlier.ended.error() == errc::invalid_argument);
   }
   existing_database rows{0, "rows"};
   {

@@ -84,6 +84,15 @@ TEST_CASE("entries wait until an adopted state has replicas_min copies", "[sim][
   scene.write(0, 1);
 }
 
+TEST_CASE("a follower adopts nothing, and keeps its database", "[sim][log][adoption]") {
+  log_scene scene{log_kind::on_disk, [](sim::machine& each) { each.config.expect = each.index == 3 ? 0 : 3; }};
+  scene.write(0, 1);
+  restart_with_database(scene, 3, {0, 7});
+  CHECK(adoption_at(scene, 3) == errc::invalid_configuration);
+  scene.restart(3, [&] { scene.at(3).log.adopts = false; });
+  scene.await_problem(3, "was not adopted");
+}
+
 TEST_CASE("without a directory, the history id records an adoption and a refusal", "[sim][log][adoption]") {
   log_scene scene{log_kind::on_disk, [](sim::machine& each) {
                     each.log.stores_history = true;

@@ -76,10 +76,10 @@ public:
   /// The call is idempotent: repeat it at each start of this node, at least until it has succeeded.
   /// Completes: when the chain has accepted the state. The other nodes may not have it yet. There is no time limit.
   /// Signature: void(std::error_code, std::uint64_t), with the adopted index.
-  /// Errors: `errc::invalid_argument` (the log runs already, or has no state machine). All others also end `async_run`,
+  /// Errors: `errc::invalid_argument` (a second call, or no state machine). All others also end `async_run`,
   /// erase nothing, and are explained by `log_status::problem`: `errc::foreign_data` (the log has begun otherwise),
   /// `errc::unsupported_version`, `errc::machine_failed`, `errc::disk_full`, errors of files,
-  /// `errc::invalid_configuration` (the node is a follower).
+  /// `errc::invalid_configuration` (the node is a follower), `errc::invalid_argument` (the log runs already).
   /// Cancellation: all types. The adoption continues while the log runs.
   template <class Token>
   auto async_adopt(Token&& token) {

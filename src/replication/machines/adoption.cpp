@@ -38,14 +38,11 @@ void replace_refilled(const machine_result& machine, local_log& log) {
 }  // namespace
 
 void adoption::ask(ticket request, const log_step& step) {
-  if (has_run_ || is_asked_ || !step.setup.has_machine) {
+  if (is_asked_ || !step.setup.has_machine) {
     step.out.report(log_level::error, "async_adopt needs a log with a state machine. Call it once, before async_run");
     return step.out.barrier_passed(request, errc::invalid_argument, 0);
   }
-  if (step.setup.is_follower) {
-    // The log must not run: it would take the database for an empty one.
-    ending_ = stopped_adoption(errc::invalid_configuration, "a follower counts as no copy: set expect to 1 or more");
-  }
+  is_late_ = has_run_;
   request_ = request;
   is_asked_ = is_active_ = true;
 }
@@ -57,7 +54,7 @@ std::optional<log_ending> adoption::flush(local_log& log, const follower& window
   if (!std::exchange(has_read_files_, true) && log.stored().adopting && !mutant(log_mutation::forgets_adoption))
     is_active_ = step.setup.has_machine;
   if (is_active_ && !is_waiting_ && log.is_settled()) advance(log, peers, step);
-  if (request_ == 0 || window.checked_in() == 0) return ending_;
+  if (is_active_ || request_ == 0 || window.checked_in() == 0) return ending_;
   // The ordinary start has checked the position (L7).
   if (window.bounds().adopted_at == 0)
     refuse(explain_begun_log(window.bounds()), log);
@@ -68,6 +65,7 @@ std::optional<log_ending> adoption::flush(local_log& log, const follower& window
 
 void adoption::advance(local_log& log, const peer_reports& peers, const log_step& step) {
   const stored_state& stored = log.stored();
+  if (is_late_ || (is_asked_ && step.setup.is_follower)) return refuse_call(log);
   if (is_accepted_) {
     is_active_ = false;
     return;
@@ -87,6 +85,15 @@ void adoption::advance(local_log& log, const peer_reports& peers, const log_step
   }
   if (bounds_->last.index != 0) return conclude(log, step);
   if (check_releases(peers)) prepare(log, step);
+}
+
+/// The log must not continue: it would take the database for an empty one.
+void adoption::refuse_call(local_log& log) {
+  const bool is_in_use = is_late_ && log.end().index != 0;
+  if (!is_in_use && !log.stored().adopting) return log.change(disk::begin_adoption{});
+  ending_ =
+      is_late_ ? stopped_adoption(errc::invalid_argument, "async_adopt must be called before async_run")
+               : stopped_adoption(errc::invalid_configuration, "a follower counts as no copy: set expect to 1 or more");
 }
 
 /// Release 0.3 cannot read an adopted log. Returns whether all replicas have answered, and none runs that release.

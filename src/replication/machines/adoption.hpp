@@ -49,6 +49,7 @@ private:
   [[nodiscard]] std::optional<position> intent(const local_log& log, const log_setup& setup) const;
   void run(machine_job job, const log_step& step);
   void store_history(const history_id& id, const log_step& step);
+  void refuse_call(local_log& log);
   void refuse(const std::string& cause, const local_log& log);
   void answer(std::error_code error, std::uint64_t index, const log_step& step);
 
@@ -60,6 +61,7 @@ private:
   bool is_waiting_ = false;  // for the state machine or the chain
   bool has_applied_ = false;
   bool is_accepted_ = false;
+  bool is_late_ = false;                   // the call came after the start
   std::optional<machine_result> machine_;  // of its sync; nothing after a change
   std::optional<history_id> stored_id_;    // the last one that it was given
   std::optional<window_bounds> bounds_;    // nothing after an append
