@@ -23,6 +23,10 @@ log_process::log_process(world& where, node_process& node, machine& on, log_chec
       submitter_{random.next() | 1U},
       core_{{on.log.config, on.log.kind != log_kind::alone, on.has_directory(), submitter_, 0, !has_replica()}},
       workers_{where, node.modules(), on, checks, random, [this](const log_input& what) { input(what); }} {
+  if (on.log.adopts) {
+    requests_.emplace(++last_request_, [this](const log_answer& answer) { adopted_ = answer; });
+    core_.adopt(last_request_, {world_.now(), *this});
+  }
   if (!has_replica()) {
     watch_view();
     input({});
@@ -48,10 +52,6 @@ log_process::log_process(world& where, node_process& node, machine& on, log_chec
   const bool has_entries = !intact_entries(on.directory.entries.files).empty();
   node.modules().with_replica(
       [has_entries](replication::core& replica, const auto&) { replica.set_log(true, {.has_entries = has_entries}); });
-  if (on.log.adopts) {
-    requests_.emplace(++last_request_, [this](const log_answer& answer) { adopted_ = answer; });
-    core_.adopt(last_request_, {world_.now(), *this});
-  }
   watch_view();
 }
 
