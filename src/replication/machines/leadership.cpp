@@ -35,6 +35,18 @@ std::string name_node_without_terms(const peer_reports& peers) {
   return problem;
 }
 
+/// Only a report shows the release of a replica. One that runs no log gets some time to start it.
+bool awaits_release_of_replica(time_point since, const peer_reports& peers, const log_step& step) {
+  constexpr duration log_start_time = std::chrono::seconds{3};
+  bool waits = false;
+  peers.visit_others([&](const node_id&, const machine_report& other, bool is_replica) {
+    if (!is_replica) return;
+    if (other.state == machine_state::unknown) waits = true;
+    if (other.state == machine_state::absent && !step.is_due(since + log_start_time)) waits = true;
+  });
+  return waits;
+}
+
 }  // namespace
 
 // --- the user's calls ---
@@ -191,7 +203,7 @@ void leadership::campaign(const surroundings& around, const log_step& step) {
       if (!std::exchange(has_met_0_3_, true)) step.out.report(log_level::warning, problem);
       return refuse(errc::unsupported_version, step);
     }
-    if (!around.peers.knows_all()) return;
+    if (awaits_release_of_replica(seen.since, around.peers, step)) return;
   }
   // A candidate that lags would keep a current one from leading.
   if (own.applied < std::min(seen.newest, around.newest) && !mutant(term_mutation::leads_before_current)) return;
