@@ -190,6 +190,24 @@ TEST_CASE("a leader that cannot serve is notified and replaced", "[log][terms]")
   CHECK(scene.takeover(1, call) <= 100ms);
 }
 
+TEST_CASE("a leader whose snapshot blocks its entries gives way, but only to a candidate", "[log][terms]") {
+  log_scene scene{log_kind::in_memory, [](sim::machine& each) {
+                    each.log.resumes_applying = false;
+                    each.log.config.snapshot_timeout = 10min;
+                  }};
+  const std::uint64_t term = scene.answer(scene.users.lead(scene.at(0))).result.index;
+  scene.at(0).ailments.snapshot_takes = 5min;
+  sim::log_answer last{.result = {.value = bytes{}}};
+  for (int i = 0; i < 200 && last.result.value; ++i)
+    last = scene.answer(scene.users.submit_with(scene.at(0), {.term = term}));
+  REQUIRE_FALSE(last.error);
+  REQUIRE_FALSE(last.result.value.has_value());
+  CHECK(scene.log(0).core().is_leading());
+  const auto next = scene.users.lead(scene.at(1));
+  scene.world.run_for(100ms);
+  CHECK(next->has_value());
+}
+
 TEST_CASE("a term does not outlast the run of its leader", "[log][terms]") {
   led_scene scene;
   scene.restart_all();

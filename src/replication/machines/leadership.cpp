@@ -157,8 +157,25 @@ const char* leadership::cause_of_loss(held_term& held, const surroundings& aroun
   if (!around.peers.is_at_replica()) return "it is no longer a replica";
   if (around.own.state == machine_state::stalled || !around.own.can_apply)
     return "its state machine or its disk has failed or stalls";
+  if (is_overtaken(held, around, step)) return "its state machine has applied no entry within apply_timeout";
   if (!held.is_granted && candidates_.empty()) return "it is no longer a candidate";
   return is_isolated(held, around.peers, step) ? "it cannot reach the chain" : nullptr;
+}
+
+/// A sync, digest or snapshot may block the state machine for minutes before it counts as stalled. All writes would
+/// wait for it, so a candidate that is further ahead takes over.
+bool leadership::is_overtaken(held_term& held, const surroundings& around, const log_step& step) {
+  const std::uint64_t applied = around.own.applied;
+  if (std::exchange(held.applied, applied) != applied || applied >= around.newest) held.waits_since.reset();
+  if (applied >= around.newest) return false;
+  if (!held.waits_since) held.waits_since = step.now;
+  if (!step.is_due(*held.waits_since + step.setup.config.apply_timeout)) return false;
+  bool has_rival = false;
+  around.peers.visit_others([&](const node_id&, const machine_report& other, bool is_replica) {
+    if (is_replica && other.state == machine_state::complete && other.term.is_candidate && other.applied > applied)
+      has_rival = true;
+  });
+  return has_rival;
 }
 
 /// An isolated node receives neither the view without it nor the next term.

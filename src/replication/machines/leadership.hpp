@@ -62,10 +62,12 @@ private:
   };
   struct held_term {
     std::uint64_t number = 0;
-    std::uint64_t begins_after = 0;         // the end of the log
-    bool is_granted = false;                // the state machine has reached that entry
-    std::optional<node_id> successor{};     // set by `resign`; none: any other node
-    std::optional<time_point> probed_at{};  // while most replicas send no reports
+    std::uint64_t begins_after = 0;           // the end of the log
+    bool is_granted = false;                  // the state machine has reached that entry
+    std::optional<node_id> successor{};       // set by `resign`; none: any other node
+    std::optional<time_point> probed_at{};    // while most replicas send no reports
+    std::uint64_t applied = 0;                // at the last flush
+    std::optional<time_point> waits_since{};  // committed entries wait, and `applied` has not changed
   };
   /// The moment at which this candidate saw that the log has no leader.
   struct vacancy {
@@ -76,6 +78,7 @@ private:
 
   void tend_term(held_term& held, const surroundings& around, const log_step& step);
   [[nodiscard]] const char* cause_of_loss(held_term& held, const surroundings& around, const log_step& step);
+  [[nodiscard]] static bool is_overtaken(held_term& held, const surroundings& around, const log_step& step);
   [[nodiscard]] bool is_isolated(held_term& held, const peer_reports& peers, const log_step& step);
   void end_term(std::uint64_t number, node_id successor, const char* cause, const log_step& step);
   void campaign(const surroundings& around, const log_step& step);
