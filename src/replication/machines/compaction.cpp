@@ -90,6 +90,7 @@ void compaction::flush(file_demand demand, applier& machine, local_log& log, con
     machine.sync(step);
   }
   if (demand.is_backup) return;
+  if (log.stored().has_damaged_folder && !is_in_memory) return log.change(disk::erase_snapshot{});
   if (log.stored().snapshot && !is_in_memory && (!demand.keeps_snapshot || gives_up)) {
     warn_of_readers();
     return log.change(disk::erase_snapshot{});

@@ -102,6 +102,7 @@ stored_state disk_worker::stored() const {
   now.verified_stamp = verified_stamp_;
   now.adopting = adopting_;
   now.has_adopted = has_adopted_;
+  now.has_damaged_folder = !snapshot_ && (!root_.empty() || !doubtful_.empty());
   return now;
 }
 

@@ -69,12 +69,12 @@ struct stored_state {
   std::uint64_t linked_bytes = 0;  ///< of the snapshot: in hard links to the state machine's files
   /// Set if this process has verified the whole snapshot while receiving it: the sum of its files' stamps at that time.
   std::optional<std::uint64_t> verified_stamp{};
+  std::optional<position> adopting{};  ///< see `disk::begin_adoption`; all 0 if it is damaged
+  bool has_adopted = false;
+  bool has_damaged_folder = false;  ///< of a former `snapshot`; `disk::erase_snapshot` frees its files
 
   /// Returns the disk space that the snapshot takes.
   [[nodiscard]] std::uint64_t snapshot_space() const noexcept { return snapshot ? snapshot->size - linked_bytes : 0; }
-  std::optional<position> adopting{};  ///< see `disk::begin_adoption`; all 0 if it is damaged
-  bool has_adopted = false;
-
   /// Returns the entry from which on no damage is known.
   [[nodiscard]] std::uint64_t intact_from() const noexcept { return holes.empty() ? first : holes.back().last + 1; }
 };

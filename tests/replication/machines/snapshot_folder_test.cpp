@@ -226,7 +226,11 @@ TEST_CASE("a missing, changed or added file is named, and no machine gets it", "
   CHECK(node.load().error == errc::damaged_data);
   CHECK_THAT(node.load().problem, names_it);
   CHECK(node.machine.applied == 0);
-  if (fault != "added") CHECK_THAT(node.worker->run(disk::read_piece{0, 1000}).problem, names_it);
+  if (fault == "added") return;
+  CHECK_THAT(node.worker->run(disk::read_piece{0, 1000}).problem, names_it);
+  CHECK(node.stored().has_damaged_folder);
+  CHECK_FALSE(node.run(disk::erase_snapshot{}).stored.has_damaged_folder);
+  CHECK(node.roots() == 0);
 }
 
 TEST_CASE("a receiver finds damage at any byte of a folder", "[machines][one_thread]") {
