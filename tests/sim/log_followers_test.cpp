@@ -99,18 +99,24 @@ TEST_CASE("a follower that diverges is outvoted, and the replicas notice nothing
   for (std::size_t i = 0; i < 3; ++i) CHECK(scene.status(i).problem.empty());
 }
 
-TEST_CASE("replicas compute a digest for a follower only if their entries do not wait for it", "[log][follower]") {
+TEST_CASE("replicas compute a digest for a follower only if their writers do not wait for it", "[log][follower]") {
   const bool resumes = GENERATE(false, true);
   follower_scene scene{log_kind::in_memory, [resumes](sim::machine& each) {
                          each.log.digest_takes = 500ms;
                          each.log.resumes_digests = resumes;
                          each.log.config.digest_interval = 100'000;
                        }};
-  scene.keep_writing(0);
+  const std::size_t writers = GENERATE(1U, 3U);
+  for (std::size_t i = 0; i < writers; ++i) scene.keep_writing(i);
   scene.world.run_for(8s);
   const duration before = scene.log(0).workers().digests().total();
   scene.cluster.start(scene.at(3));
-  scene.await([&] { return scene.status(3).state == machine_state::complete; });
+  if (resumes || writers == 1) {
+    scene.await([&] { return scene.status(3).state == machine_state::complete; });
+  } else {
+    scene.await_problem(3, "call resume_applying");
+    CHECK(scene.status(3).state == machine_state::catching_up);
+  }
   scene.world.run_for(1s);
   CHECK((scene.log(0).workers().digests().total() > before) == resumes);
 }

@@ -13,6 +13,21 @@ namespace {
 /// After a restart of all nodes, the first view has one replica. It waits so long for the logs of the others.
 constexpr duration comparison_wait = std::chrono::seconds{1};
 
+/// A follower explains a first comparison that takes longer.
+constexpr duration follower_comparison_time = std::chrono::seconds{5};
+
+/// Returns an empty text if some replica can hash without delaying its writers (L13).
+std::string explain_withheld_digest(const peer_reports& peers) {
+  bool do_all_block = true;
+  peers.visit_others([&](const node_id&, const machine_report& other, bool) {
+    if (other.offer == digest_offer::ready && !other.has_blocking_digest) do_all_block = false;
+  });
+  if (!do_all_block) return {};
+  return "this follower serves after its first comparison of digests, but a replica does not stop its writers for "
+         "that. If this lasts, call resume_applying in compute_digest, lower digest_interval, or pause the writers of "
+         "one replica for 2 s";
+}
+
 bool is_digest_majority(std::size_t count, const chain_facts& chain) noexcept {
   return count >= 2 && count > chain.replicas.size() / 2;
 }
@@ -70,6 +85,9 @@ std::uint64_t digest_check::flush(const applier& machine, const follower& window
   judge_contests(sum, peers, step.chain);
   plan_digests(sum, machine, peers);
   explain();
+  if (step.setup.is_follower && problem_.empty() && compares_from_ != machine_report::no_limit && began_at_ &&
+      step.is_due(*began_at_ + follower_comparison_time))
+    problem_ = explain_withheld_digest(peers);
   // Under load, a first comparison meets each replica at another index.
   if (!has_passed_ && is_digest_majority(sum.opposing_replicas, step.chain)) return diverged_at_;
   return find_outvoted(machine, window.checked_in(), peers, step.chain);

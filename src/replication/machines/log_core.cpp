@@ -31,6 +31,7 @@ log_step log_core::make_step(const log_context& given) noexcept {
 
 void log_core::submit(ticket request, bytes entry, std::optional<time_point> deadline, const log_context& given,
                       const entry_condition& condition) {
+  follower_requests_.note_writer(given.now);
   submissions_.submit(request, std::move(entry), deadline, make_step(given), condition);
 }
 

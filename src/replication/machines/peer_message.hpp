@@ -77,7 +77,7 @@ struct machine_report {
   /// L13: the message then omits all that could make it count, also at a node of release 0.3.
   bool is_follower = false;
   bool has_machine = false;
-  bool has_blocking_digest = false;  ///< it then computes none for a follower
+  bool has_blocking_digest = false;  ///< with writers, it then computes none for a follower
   std::uint64_t replicas_min = 0;    ///< of its node; 0: unknown
   snapshot_tag offers{};             ///< the stored snapshot, if it would send it
   snapshot_tag receives{};           ///< the snapshot of which it has stored a part

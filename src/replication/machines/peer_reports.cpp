@@ -90,7 +90,6 @@ void peer_reports::note(const machine_report& report, const machine_report& own,
   known.report = report;
   // A request may overtake a reply, and a hand-over waits for this part.
   if (before.has_ended && !report.term.has_ended && before.number == report.term.number) known.report.term = before;
-  if (own.is_follower && report.has_blocking_digest) known.report.offer = digest_offer::none;
 }
 
 void peer_reports::call_ended(ticket which, std::error_code error) {
