@@ -9,8 +9,9 @@ namespace {
 struct transfer_scene : log_scene {
   static constexpr std::uint64_t size = 16384;
 
-  explicit transfer_scene(log_kind kind = log_kind::on_disk)
-      : log_scene{kind, [](sim::machine& each) {
+  explicit transfer_scene(log_kind kind = log_kind::on_disk, std::optional<duration> timeout = {})
+      : log_scene{kind, [timeout](sim::machine& each) {
+                    if (timeout) each.log.config.snapshot_timeout = *timeout;
                     each.log.snapshot_padding = size;
                     each.log.config.snapshot_bytes_per_second = size / 4;
                   }} {
@@ -85,6 +86,19 @@ TEST_CASE("a donor keeps its snapshot for a missing receiver, within limits", "[
     scene.world.run_for(1s);
   }
   CHECK(!scene.has_snapshot(donor));
+}
+
+TEST_CASE("a missing receiver gives way to replicas that need a newer snapshot", "[log][sim]") {
+  transfer_scene scene{log_kind::on_disk, 10min};
+  const std::size_t donor = scene.send_half();
+  scene.cluster.kill(scene.at(3), false);
+  const std::uint64_t next = scene.status(donor).applied + 1;
+  for (std::size_t i = 0; i < 3; ++i) scene.at(i).ailments.throws_at = i == donor ? 0 : next;
+  scene.write(donor, 1);
+  scene.world.run_for(20s);
+  CHECK(scene.written() == 1);
+  scene.world.run_for(100s);
+  for (std::size_t i = 0; i < 3; ++i) CHECK(scene.status(i).applied == next);
 }
 
 TEST_CASE("two receivers share one snapshot, and the rate of its donor", "[log][sim]") {

@@ -73,7 +73,7 @@ void snapshot_holds::update(const local_log& log, bool is_serving, bool is_writi
   hold_after_restart(log, is_serving, step);
   if (prepares || doubted_ != stored) doubted_.reset();
   demand_.rewrites_snapshot = doubted_.has_value();
-  bool follower_reads = false;
+  bool has_yielding_reader = false;
   bool copy_waits = false;
   for (auto at = holds_.begin(); at != holds_.end();) {
     hold& each = at->second;
@@ -84,17 +84,19 @@ void snapshot_holds::update(const local_log& log, bool is_serving, bool is_writi
       at = holds_.erase(at);
       continue;
     }
+    // L13: no copy waits for a follower. Nor does it wait long for a node that may be dead.
+    each.gives_way = each.is_follower || step.is_due(each.asked_at + transfer_wait_min);
     if (stored.index != 0 && stored.index >= each.lowest) {
       demand_.keeps_snapshot = true;
       if (asks || is_worth_waiting(each.offset, step.setup))
-        (each.is_follower ? follower_reads : demand_.reads_snapshot) = true;
+        (each.gives_way ? has_yielding_reader : demand_.reads_snapshot) = true;
     } else if (asks) {
       demand_.snapshot_from = std::max(demand_.snapshot_from, each.lowest);
       if (!each.is_follower) copy_waits = true;
     }
     ++at;
   }
-  if (follower_reads && !copy_waits && !doubted_) demand_.reads_snapshot = true;  // L13: no copy waits for a follower
+  if (has_yielding_reader && !copy_waits && !doubted_) demand_.reads_snapshot = true;
 }
 
 /// Holds are not stored. So any node may have been reading the snapshot that is found at the start.
@@ -115,7 +117,7 @@ void snapshot_holds::hold_after_restart(const local_log& log, bool is_serving, c
 bool snapshot_holds::is_held_against(const machine_report& asker, const log_setup& setup) const {
   return std::ranges::any_of(holds_, [&](const auto& each) {
     const auto& [node, held] = each;
-    return node != asker.self.id.node && !held.is_released && (!held.is_follower || asker.is_follower) &&
+    return node != asker.self.id.node && !held.is_released && (!held.gives_way || asker.is_follower) &&
            is_worth_waiting(held.offset, setup);
   });
 }

@@ -42,6 +42,7 @@ private:
     std::uint64_t offset = 0;
     bool is_follower = false;
     bool is_released = false;
+    bool gives_way = is_follower;  // to a copy that needs a newer snapshot
   };
 
   void put(const peer_message& request, const snapshot_tag& reads, std::uint64_t offset, const log_step& step);
