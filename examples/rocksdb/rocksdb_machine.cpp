@@ -151,6 +151,7 @@ std::optional<std::uint64_t> rocksdb_machine::compute_digest(replication::digest
   if (!options_.has_digests) return std::nullopt;
   rocksdb::ReadOptions scan;
   scan.fill_cache = false;
+  scan.readahead_size = std::size_t{2} << 20U;
   const std::unique_ptr<rocksdb::Iterator> row{db().NewIterator(scan)};
   context.resume_applying();  // an iterator sees no later writes
   std::uint64_t hash = 1;

@@ -160,7 +160,12 @@ std::error_code linux_directory::write_back(const std::string& name, std::uint64
     return call_whole([&] { return ::sync_file_range(file.handle(), 0, static_cast<off_t>(length), flags); });
   };
   std::error_code error = up_to(end, SYNC_FILE_RANGE_WRITE);
-  if (!error && end > pending_max) error = up_to(end - pending_max, SYNC_FILE_RANGE_WAIT_BEFORE);
+  if (!error && end > pending_max) {
+    error = up_to(end - pending_max, SYNC_FILE_RANGE_WAIT_BEFORE);
+    // A large file would displace the application's data from the page cache. A linked file is such data.
+    if (struct stat about{}; ::fstat(file.handle(), &about) == 0 && about.st_nlink == 1)
+      static_cast<void>(::posix_fadvise(file.handle(), 0, static_cast<off_t>(end - pending_max), POSIX_FADV_DONTNEED));
+  }
   // Some sandboxes lack the call. Any other error counts, since a later sync may not report it again.
   const bool is_unavailable = error == std::errc::function_not_supported || error == std::errc::operation_not_permitted;
   return is_unavailable ? std::error_code{} : error;
