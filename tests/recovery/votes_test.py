@@ -58,8 +58,8 @@ def test_a_voter_that_cannot_write_gives_its_vote_to_a_spare(cluster):
     head, middle, tail = cluster.wait_for_chain(cluster.found_with(5)[0])
     spare, visitor = cluster.nodes[3:5]
     cluster.start(spare, visitor)
-    for file in list((middle.directory / "register").iterdir()):
-        file.with_name(file.name + ".new").mkdir()  # blocks the next write of the file
+    obstacle = middle.directory / "register/voter.new"  # as a folder, it blocks the next write of the vote
+    wait_until("no vote is being written", lambda: obstacle.mkdir() is None, ignoring=(FileExistsError,))
     wait_until("the tail adds a node", lambda: tail.ask("chain", change="add", node=visitor.id)["ok"])
     visitor.stop()
     wait_for_voters(head, head, tail, spare)
