@@ -67,7 +67,10 @@ void snapshot_download::request_pieces(const snapshot_need& need, const machine_
                         "soon, and otherwise starts again from another node"
                       : "";
   if (!may_ask || !choice_.donor()) return;
-  while (const auto next = pieces_.next_request(of_.size == 0 ? UINT64_MAX : of_.size, step)) {
+  // Until the snapshot is known, the donor answers each request with the first piece.
+  while (of_.size != 0 || !pieces_.has_calls()) {
+    const auto next = pieces_.next_request(of_.size == 0 ? UINT64_MAX : of_.size, step);
+    if (!next) break;
     peer_message request{peer_message::kind::snapshot, own, need.lowest, of_, next->offset};
     request.length = next->length;
     step.out.call(next->call, choice_.donor()->at, encode_peer_message(request));
