@@ -50,14 +50,23 @@ bool follow_advice_of_logs(node_cluster& cluster, const std::vector<machine*>& m
   const bool has_lone_doubter = std::ranges::count_if(copies, [](const machine* each) {
                                   return log_advises(each, "restart the right one");
                                 }) == 1;
+  std::set<std::uint64_t> differing_versions;
+  for (const machine* each : copies) {
+    if (log_advises(each, "the wrong node")) differing_versions.insert(each->log.digest_version);
+  }
   bool has_acted = false;
   for (machine* each : machines) {
     const bool has_ended = log_at(*each) == nullptr || log_at(*each)->core().ending();
     const bool moves_away = log_advises(each, "folder 'machine' away");
     const bool is_outvoted = log_advises(each, "machine/diverged");
     const bool is_refused = has_copy && log_status_at(each).state == replication::machine_state::failed;
-    const bool is_wrong = log_advises(each, "the wrong node") &&
-                          (is_refused || is_follower(each) || log_at(*each)->workers().state().flaw != kept_flaw);
+    // A wrong donor with another digest version reports nothing, but its receivers are refused.
+    const bool is_suspect = kept_flaw != UINT64_MAX && !differing_versions.empty() &&
+                            !differing_versions.contains(each->log.digest_version) &&
+                            log_status_at(each).state == replication::machine_state::complete;
+    const bool is_named = log_advises(each, "the wrong node");
+    const bool is_wrong = (is_named && (is_refused || is_follower(each))) ||
+                          ((is_named || is_suspect) && log_at(*each)->workers().state().flaw != kept_flaw);
     const bool restarts = (!has_copy && log_advises(each, "restart the nodes")) ||
                           (has_lone_doubter && log_advises(each, "restart the right one"));
     if (!has_ended && !is_outvoted && !is_wrong && !restarts) continue;
