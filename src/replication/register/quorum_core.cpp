@@ -69,7 +69,8 @@ void quorum_core::run(time_point now, sink& out, Input input) {
 
 void quorum_core::vote(const voter_state& found, const endpoint& bind, time_point now, sink& out) {
   register_.vote(found, now, out);
-  if (is_past_founding(*register_.voter())) register_.stay_with(found.genesis);
+  // A vote that holds only the first view counts, too: a majority may have chosen later views without this voter.
+  if (found.is_founded()) register_.stay_with(found.genesis);
   if (found.promised.round + 1 == 0)
     out.deliver(alarm_of({voter_alarm::kind::out_of_rounds, {found.self, bind}, found.self, found.genesis}));
   if (voters().empty() && !found.voters().empty()) use_members(without_incarnations(found.voters()), now, out);
