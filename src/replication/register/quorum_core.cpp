@@ -99,9 +99,11 @@ void quorum_core::use_members(std::vector<member> voters, time_point now, sink& 
 void quorum_core::change_voters(const std::vector<voter_address>& voters, time_point now, sink& out) {
   std::vector<member> next = as_members(voters);
   if (config_.voters.empty()) return use_members(std::move(next), now, out);
-  if (next == config_.voters) return;
   const acceptor* const voter = register_.voter();
-  if (founding_ || forcing_ || (voter != nullptr && voter->state().is_founded())) {
+  const bool is_bound = founding_ || forcing_ || (voter != nullptr && voter->state().is_founded());
+  // A forced chain may have the same voters that the lost one had. The proposer must still forget the lost chain.
+  if (next == config_.voters && (is_bound || register_.proposer().genesis() == 0)) return;
+  if (is_bound) {
     return out.deliver(quorum_notice{
         log_level::warning, "the voters of another chain were ignored: this node stays a voter of its own chain"});
   }
