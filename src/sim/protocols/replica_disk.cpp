@@ -158,9 +158,9 @@ void replica_disk::cut_short(std::size_t count) {
   bool has_data = false;
   for (std::size_t index = 0; index < certain_; ++index) {
     const kept_item& what = items_[index].what;
-    // A log whose old items were dropped begins with a copy.
+    // A log whose old items were dropped begins with a copy. As in `replay`, a copy at record 0 needs no end.
     const auto* const copy = std::get_if<kept_copy>(&what);
-    if (copy != nullptr && !has_data) settle(kept_checkpoint{copy->base});
+    if (copy != nullptr && copy->base.seq != 0 && !has_data) settle(kept_checkpoint{copy->base});
     if (std::holds_alternative<kept_copied>(what)) is_whole_ = true;
     settle(what);
     has_data = last().seq != 0;
