@@ -69,3 +69,15 @@ TEST_CASE("the mark of a backup tells two backups apart, and where a new chain's
   CHECK(replication::backup_mark(restored, 100) != replication::backup_mark(restored, 101));
   CHECK(replication::first_epoch_of_mark(replication::backup_mark(restored, 100)) == restored);
 }
+
+TEST_CASE("a restored node whose bootstrap was interrupted does not use another chain", "[node][bootstrap]") {
+  bootstrapping_nodes nodes{2};
+  for (const std::uint64_t id : {1U, 2U}) nodes.start(id);
+  nodes.meet({0, 1});
+  nodes.start_restored(3, monday);
+  nodes[2].voted(42, nodes.now);
+  nodes.meet({0, 1, 2});
+  CHECK(nodes.chain_of(2).empty());
+  REQUIRE(nodes[2].conflict());
+  CHECK(nodes[2].conflict()->why == chain_conflict::reason::backup_unused);
+}
