@@ -19,30 +19,30 @@ markdown_extensions:
 nav:
   - Start:
       - Overview: index.md
-      - concepts.md
-      - When not to use artillery: reference/alternatives.md
+      - concepts/overview.md
+      - When not to use artillery: start/alternatives.md
       - Limitations: reference/limitations.md
       - Benchmark results: source/bench/RESULTS.md
   - Guides:
-      - guides/one-to-many.md
-      - guides/three-machines.md
-      - guides/embed-a-node.md
-      - guides/operate-an-embedded-node.md
-      - guides/state-machine.md
-      - guides/adopt-a-database.md
-      - guides/your-engine.md
-      - guides/home-network.md
-      - guides/shared-state.md
-      - guides/locks.md
-      - guides/many-chains.md
-      - guides/kubernetes.md
-      - guides/upgrade.md
-      - guides/replace-a-machine.md
-      - guides/restore-a-backup.md
-      - guides/recover-a-cluster.md
-      - guides/rescue-data.md
-      - guides/guarantees.md
-      - guides/tuning.md
+      - start/one-to-many.md
+      - start/three-machines.md
+      - start/embed-a-node.md
+      - embedding/operate-an-embedded-node.md
+      - embedding/state-machine.md
+      - embedding/adopt-a-database.md
+      - embedding/your-engine.md
+      - embedding/home-network.md
+      - embedding/shared-state.md
+      - embedding/locks.md
+      - operating/many-chains.md
+      - operating/kubernetes.md
+      - operating/upgrade.md
+      - operating/replace-a-machine.md
+      - operating/restore-a-backup.md
+      - operating/recover-a-cluster.md
+      - operating/rescue-data.md
+      - concepts/guarantees.md
+      - operating/tuning.md
   - API: api/index.html
   - Library reference:
       - reference/building.md
@@ -58,7 +58,7 @@ nav:
       - reference/many-chains.md
       - reference/etcd.md
       - reference/stores.md
-      - reference/certificates.md
+      - operating/certificates.md
       - reference/other-languages.md
       - The simulator: reference/simulator.md
       - reference/fail-points.md
@@ -66,15 +66,15 @@ nav:
       - reference/command.md
       - reference/agent.md
       - Configuration: reference/configuration.md
-      - reference/monitoring.md
-      - reference/troubleshooting.md
-      - reference/security.md
+      - operating/monitoring.md
+      - operating/troubleshooting.md
+      - operating/security.md
       - reference/backups.md
       - Recovery: reference/recovery.md
-      - Leadership: reference/leadership.md
-      - Snapshots: reference/snapshots.md
-      - reference/followers.md
-      - Wrong state machines: reference/state-machine-checks.md
+      - Leadership: embedding/leadership.md
+      - Snapshots: embedding/snapshots.md
+      - embedding/followers.md
+      - Wrong state machines: embedding/state-machine-checks.md
       - reference/redis.md
       - reference/bench.md
   - Internals:

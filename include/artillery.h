@@ -98,7 +98,7 @@ enum artillery_severity {
   ARTILLERY_SEVERITY_CRITICAL = 2 /**< calls fail, or data is in danger */
 };
 
-/** A problem of a node or its cluster. docs/reference/troubleshooting.md lists the codes. Can grow. */
+/** A problem of a node or its cluster. docs/operating/troubleshooting.md lists the codes. Can grow. */
 typedef struct artillery_finding {
   const char* code;          /**< a stable name, such as "no_majority" */
   const char* node;          /**< id of the affected node; "" if a whole chain or the cluster is affected */
@@ -488,7 +488,7 @@ artillery_call artillery_send(artillery_node* node, const char* member_id, artil
 /* ---- shared state ---- */
 /* Each member writes its own map, and has copies of all others. These functions need no chain and no other member. A
  * key has 1 to 256 bytes, and a value at most 256 KiB. The reads do not wait, and never return NULL. Their `owner` is
- * the id of a member, or NULL for this node. docs/guides/shared-state.md explains the guarantees. */
+ * the id of a member, or NULL for this node. docs/embedding/shared-state.md explains the guarantees. */
 
 /** Sets a key of this node's map. Completes when reads at this node return it. With `directory`, it is then on disk.
  * With `ttl_ms`, each member removes the key after that time, also if this node has failed. A later write of the key

@@ -13,7 +13,7 @@
 #include "artillery/node.hpp"
 
 /// Lets operators use the `artillery` command, Prometheus, health checks and the live page with an embedded node. Link
-/// `artillery::admin`. See docs/guides/operate-an-embedded-node.md.
+/// `artillery::admin`. See docs/embedding/operate-an-embedded-node.md.
 namespace artillery::admin {
 
 class service;

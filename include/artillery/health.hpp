@@ -10,7 +10,7 @@
 #include "artillery/node_id.hpp"
 
 /// @file
-/// The health of a node and its cluster. docs/reference/troubleshooting.md has the remedy for each code.
+/// The health of a node and its cluster. docs/operating/troubleshooting.md has the remedy for each code.
 
 namespace artillery {
 

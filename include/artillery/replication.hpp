@@ -67,7 +67,7 @@ struct replica_options {
   /// Executor for writing to `directory`. An operation may occupy one of its threads for as long as the disk needs. If
   /// no executor is set (default), the replica starts a thread.
   asio::any_io_executor disk_on{};
-  /// Keys that protect everything the replica sends: see docs/reference/security.md. Only replicas and clients with one
+  /// Keys that protect everything the replica sends: see docs/operating/security.md. Only replicas and clients with one
   /// of these keys can take part. If no keys are set (default), nothing is encrypted, and anyone who reaches the port
   /// can.
   std::shared_ptr<cluster_keys> keys = {};

@@ -6,7 +6,7 @@
 
 #include "artillery/keys.hpp"
 
-/// Makes and reads the keys for `node_config::keys`, and for the same option of each module. docs/reference/security.md
+/// Makes and reads the keys for `node_config::keys`, and for the same option of each module. docs/operating/security.md
 /// says what they protect. The component `artillery::tls` needs OpenSSL 3.
 ///
 /// A key file has one key a line, at most `cluster_keys::keys_max`. The first is in use. A key is 32 random bytes in

@@ -222,7 +222,7 @@ def prometheus(cluster):
     run_promtool("check", "rules", as_rules)
     run_promtool("check", "metrics", text=(of_many := metrics_of_many_chains()).encode())
     metrics += of_many
-    texts = dashboard + (files / "alerts.yml").read_text() + (HERE.parents[1] / "docs/reference/monitoring.md").read_text()
+    texts = dashboard + (files / "alerts.yml").read_text() + (HERE.parents[1] / "docs/operating/monitoring.md").read_text()
     unknown = {name for name in re.findall(r"\b(?:artillery|process)_\w+", texts) if "\n" + name not in metrics}
     check(not unknown, f"dashboard, alerts and documentation name only metrics that exist, not {unknown}")
 

@@ -15,7 +15,7 @@
 
 /// @file
 /// Backups of many chains: one file for each chain. Together they hold every write that was acknowledged before the
-/// first one began, but they do not show one moment. docs/guides/many-chains.md has the steps.
+/// first one began, but they do not show one moment. docs/operating/many-chains.md has the steps.
 
 namespace artillery::chains {
 

@@ -207,7 +207,7 @@ struct config {
   /// never relayed.
   bool relay = false;
 
-  /// Keys that protect everything the beacon sends: see docs/reference/security.md. Only beacons with one of these keys
+  /// Keys that protect everything the beacon sends: see docs/operating/security.md. Only beacons with one of these keys
   /// can take part. If no keys are set (default), nothing is encrypted, and anyone who reaches the ports can take part.
   std::shared_ptr<cluster_keys> keys = {};
 

@@ -68,7 +68,7 @@ private:
 };
 
 /// The maps of all members. Each member writes only its own map, and has a copy of all others. So no call needs another
-/// member, and all work in a split network. docs/guides/shared-state.md explains the guarantees.
+/// member, and all work in a split network. docs/embedding/shared-state.md explains the guarantees.
 ///
 ///     auto state = cluster.shared_state();
 ///     co_await state.async_put("status", "away", use_awaitable);

@@ -453,7 +453,7 @@ struct config {
   /// Function that receives the log messages. If no function is set (default), nothing is logged.
   log_sink log;
 
-  /// Keys that protect everything this member sends: see docs/reference/security.md. Only members with one of these
+  /// Keys that protect everything this member sends: see docs/operating/security.md. Only members with one of these
   /// keys can take part. If no keys are set (default), nothing is encrypted, and anyone who reaches the ports can take
   /// part.
   std::shared_ptr<cluster_keys> keys = {};

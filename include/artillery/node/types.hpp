@@ -213,7 +213,7 @@ struct node_config {
   /// networks then find those in the others. See `discovery::config::relay`.
   bool relay = false;
 
-  /// Keys that protect everything the node sends: see docs/reference/security.md. Only nodes with one of these keys can
+  /// Keys that protect everything the node sends: see docs/operating/security.md. Only nodes with one of these keys can
   /// take part. If no keys are set (default), nothing is encrypted, and anyone who reaches the ports can take part.
   std::shared_ptr<cluster_keys> keys = {};
 

@@ -82,7 +82,7 @@ struct quorum_config {
   /// use, the voter takes another port. If false (default), a voter must keep its address.
   bool voters_move = false;
 
-  /// Keys that protect everything this node sends: see docs/reference/security.md. Only nodes with one of these keys
+  /// Keys that protect everything this node sends: see docs/operating/security.md. Only nodes with one of these keys
   /// can take part. If no keys are set (default), nothing is encrypted, and anyone who reaches the ports can take part.
   std::shared_ptr<cluster_keys> keys = {};
 

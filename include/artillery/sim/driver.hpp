@@ -26,7 +26,7 @@ struct driver_config {
   stream_limits streams = {};  ///< limits of each stream's send queue
   /// Receives the cause of every error in words. If no function is set (default), nothing is logged.
   log_sink log = {};
-  /// Keys that encrypt and authenticate all messages: see docs/reference/security.md. By default, nothing is encrypted,
+  /// Keys that encrypt and authenticate all messages: see docs/operating/security.md. By default, nothing is encrypted,
   /// and anyone who reaches the port can send messages to the program.
   std::shared_ptr<cluster_keys> keys = {};
 };

@@ -7,7 +7,7 @@
 #include "artillery/endpoint.hpp"
 #include "artillery/logging.hpp"
 
-/// The agent's metrics, health checks and live page. docs/reference/monitoring.md describes them.
+/// The agent's metrics, health checks and live page. docs/operating/monitoring.md describes them.
 namespace artillery::admin::http {
 
 /// The tag in which an agent with a table of chains publishes the address of its page.

@@ -143,7 +143,7 @@ std::string chains_folder::erase(std::size_t chain) const {
   if (!error && keeps_data) {
     return "the deleted replica of chain " + std::to_string(chain) +
            " had saved data that the chain may lack. It is now in " + path() + "/saved-" + std::to_string(chain) +
-           "-*: see docs/guides/rescue-data.md";
+           "-*: see docs/operating/rescue-data.md";
   }
   return error ? "the folder " + path_of(chain) +
                      " is no longer needed, but cannot be deleted: " + detail::explain_disk_error(error)

@@ -56,7 +56,7 @@ class Restore(Release):
         self.load.check_all()
 
     def a_sidecar_serves(self):
-        guide = (ROOT / "docs/guides/kubernetes.md").read_text()
+        guide = (ROOT / "docs/operating/kubernetes.md").read_text()
         spec = yaml.safe_load(re.search(r"```yaml\n(.*?)```", guide, re.S)[1])
         self.namespace.ask("POST", "pods?fieldValidation=Strict",
                            {"metadata": {"name": "program", "labels": {"app": "program"}}, "spec": spec})

@@ -124,7 +124,7 @@ def and_back(cluster):
 
 
 def on_disks_and_back(cluster):
-    """The way back in docs/guides/upgrade.md: a release that has disks itself gets a new copy, and keeps its vote."""
+    """The way back in docs/operating/upgrade.md: a release that has disks itself gets a new copy, and keeps its vote."""
     with cluster.load.running():
         cluster.roll(cluster.new)
         cluster.wait_for_storage("disk")
@@ -133,7 +133,7 @@ def on_disks_and_back(cluster):
 
 
 def with_data_model(cluster):
-    """The released commit keeps lifetimes and large values, although it cannot use them (docs/guides/upgrade.md)."""
+    """The released commit keeps lifetimes and large values, although it cannot use them (docs/operating/upgrade.md)."""
     agent, large, copy = cluster.agents[0], cluster.folder / "large", cluster.folder / "copy"
     large.write_bytes(os.urandom(3 << 20))
     with cluster.load.running():

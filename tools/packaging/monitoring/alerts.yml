@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. docs/reference/monitoring.md lists them; tests/tool/http_alerts.yml tests them.
+# Alert rules for Prometheus. docs/operating/monitoring.md lists them; tests/tool/http_alerts.yml tests them.
 groups:
   - name: artillery
     rules:

@@ -1,4 +1,4 @@
-# docs/guides/kubernetes.md shows how to use this chart. Values that are marked "fixed" cannot change after the installation.
+# docs/operating/kubernetes.md shows how to use this chart. Values that are marked "fixed" cannot change after the installation.
 
 # The image that you have built from the Containerfile, with its tag. Required.
 image: ""
