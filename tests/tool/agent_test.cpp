@@ -312,7 +312,8 @@ TEST_CASE("an operator can remove a replica from a chain of three and add it aga
   CHECK_THAT(too_soon.err, Catch::Contains("neither a learner nor a replica") && Catch::Contains("chain add"));
   REQUIRE(other->command({"chain", "add", tail_id}).code == 0);
   json again;
-  for (int asked = 0; asked < 500 && (again.empty() || again.at("replicas").size() < 3); ++asked) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{30};
+  while (again.empty() || (again.at("replicas").size() < 3 && std::chrono::steady_clock::now() < deadline)) {
     again = json::parse(other->command({"chain", "status", "-o", "json"}).out);
   }
   REQUIRE(again.at("replicas").size() == 3);

@@ -160,9 +160,11 @@ struct running_log {
     barrier().result();
     return machine.text();
   }
-  /// Submits entries until `reached` holds.
+  /// Submits entries until `reached` holds. No number of entries ensures that, since trimming also waits for a timer.
   void submit_until(const std::function<bool()>& reached) {
-    for (int i = 0; i < 2000 && !reached(); ++i) submit(std::string(500, 'x') + std::to_string(i)).result();
+    const time_point deadline = clock::now() + 60s;
+    for (int i = 0; !reached() && clock::now() < deadline; ++i)
+      submit(std::string(500, 'x') + std::to_string(i)).result();
     REQUIRE(reached());
   }
   [[nodiscard]] std::uint64_t figure(std::string_view name) const {

@@ -132,7 +132,8 @@ TEST_CASE("a frame header with a length above the limit closes the connection", 
   require_service(chain, "v");
   // The sockets' metrics are updated with a delay, so each operation is followed by another check.
   const auto counted = [&] { return metric(chain.at(0), "replication.net.stream_oversized_received"); };
-  for (int i = 0; i < 10'000 && counted() == 0; ++i) require_service(chain, "w");
+  const time_point deadline = clock::now() + std::chrono::seconds{20};
+  while (counted() == 0 && clock::now() < deadline) require_service(chain, "w");
   REQUIRE(counted() == 1);
 }
 
