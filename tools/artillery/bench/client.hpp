@@ -1,0 +1,77 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "artillery/clock.hpp"
+
+namespace tool::bench {
+
+/// Receives the outcome of one request: exactly one call, and never from within the call that began the request. It may
+/// begin the next request at once.
+class reply_handler {
+public:
+  /// `records`: how many a read or a scan returned. It is ignored for other requests.
+  virtual void succeeded(std::size_t records) = 0;
+  /// `reason`: the cause and the remedy, for the user.
+  virtual void failed(std::string_view reason) = 0;
+
+protected:
+  ~reply_handler() = default;
+};
+
+/// One client of the measured system, with connections of its own. It may have many requests in flight.
+///
+/// Keys already begin with the run's prefix. Keys and values are valid until the handler is called. The load generator
+/// enforces the timeout, so a client needs no timer. A client calls no handler during its destruction.
+class client {
+public:
+  virtual ~client() = default;
+
+  virtual void read(std::string_view key, reply_handler& then) = 0;
+  /// Writes a new record.
+  virtual void insert(std::string_view key, std::string_view value, reply_handler& then) = 0;
+  /// Replaces the value of an existing record.
+  virtual void update(std::string_view key, std::string_view value, reply_handler& then) = 0;
+  /// Reads up to `count` records with their values, in key order from `first` on, and only within the run's prefix.
+  virtual void scan(std::string_view first, std::size_t count, reply_handler& then) = 0;
+  /// Removes all that `insert` wrote. It also succeeds if the record does not exist.
+  virtual void erase(std::string_view key, reply_handler& then) = 0;
+};
+
+/// What a target has to know about a run.
+struct run_scope {
+  std::string prefix;  ///< of all keys, such as `bench/0a1b2c3d/`; a record's key continues with digits
+  bool has_scans = false;
+  std::size_t value_size_max = 0;
+  artillery::duration timeout{};  ///< of one request
+};
+
+/// The measured system, as the results describe it.
+struct system_description {
+  std::string name;  ///< such as `Valkey`
+  std::string version;
+  std::string guarantees;    ///< of writes and reads in this run, as one line for the reader
+  std::size_t replicas = 0;  ///< copies of each record, including that of a primary or leader
+  bool is_durable = false;   ///< whether a write is acknowledged only after fsync
+  std::uint64_t epoch = 0;   ///< of artillery's chain; 0 with a table of chains, and for other systems
+  std::size_t chains = 0;    ///< in artillery's table of chains, if there is one
+};
+
+/// The measured system. It outlives its clients. All use one `io_context` on one thread.
+class target {
+public:
+  virtual ~target() = default;
+
+  /// Returns a new client. It may block, and throws `failure` within a few seconds if the system is unreachable.
+  [[nodiscard]] virtual std::unique_ptr<client> connect() = 0;
+  /// Returns what is known about the system, without a request to it.
+  [[nodiscard]] virtual system_description describe() const = 0;
+  /// Called every few milliseconds. Returns whether the description has changed.
+  virtual bool refresh() { return false; }
+};
+
+}  // namespace tool::bench
