@@ -58,13 +58,13 @@ if(ARTILLERY_ROCKSDB)
     WITHOUT "the component rocksdb_store is left out")
 endif()
 
-if(ARTILLERY_ADMIN OR ARTILLERY_ETCD OR ARTILLERY_TOOLS OR ARTILLERY_TESTS OR ARTILLERY_EXAMPLES)
+if(ARTILLERY_ADMIN OR ARTILLERY_ETCD OR ARTILLERY_TOOLS OR ARTILLERY_TESTS OR ARTILLERY_EXAMPLES OR ARTILLERY_BENCH)
   artillery_find_library(json TARGET nlohmann_json::nlohmann_json PACKAGE nlohmann_json PKG_CONFIG nlohmann_json)
   artillery_check_dependency(json TITLE nlohmann-json TARGET nlohmann_json::nlohmann_json VERSIONS 3.10 3.12
     DEBIAN nlohmann-json3-dev
     PROBE "#include <nlohmann/json.hpp>\nint main() {}"
     SOURCES src/admin/text/byte_json.cpp src/admin/control/message.cpp
-    WITHOUT "the components admin and etcd, the artillery command, and all tests and examples that use JSON, are left out")
+    WITHOUT "the components admin and etcd, the artillery command, the benchmarks, and all tests and examples that use JSON, are left out")
 endif()
 
 if(ARTILLERY_ETCD AND artillery_has_json)
