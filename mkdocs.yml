@@ -19,64 +19,65 @@ markdown_extensions:
 nav:
   - Start:
       - Overview: index.md
-      - concepts/overview.md
-      - When not to use artillery: start/alternatives.md
-      - Limitations: reference/limitations.md
-      - Benchmark results: source/bench/RESULTS.md
-  - Guides:
-      - start/one-to-many.md
       - start/three-machines.md
       - start/embed-a-node.md
+      - start/one-to-many.md
+      - start/alternatives.md
+  - Concepts:
+      - concepts/overview.md
+      - concepts/guarantees.md
+  - Embedding:
       - embedding/operate-an-embedded-node.md
+      - embedding/locks.md
+      - embedding/shared-state.md
+      - embedding/home-network.md
+      - embedding/your-engine.md
       - embedding/state-machine.md
       - embedding/adopt-a-database.md
-      - embedding/your-engine.md
-      - embedding/home-network.md
-      - embedding/shared-state.md
-      - embedding/locks.md
-      - operating/many-chains.md
+      - embedding/leadership.md
+      - embedding/snapshots.md
+      - embedding/followers.md
+      - embedding/state-machine-checks.md
+  - Operating:
+      - operating/security.md
+      - operating/certificates.md
       - operating/kubernetes.md
+      - operating/monitoring.md
+      - operating/troubleshooting.md
+      - operating/tuning.md
+      - operating/many-chains.md
       - operating/upgrade.md
       - operating/replace-a-machine.md
       - operating/restore-a-backup.md
       - operating/recover-a-cluster.md
       - operating/rescue-data.md
-      - concepts/guarantees.md
-      - operating/tuning.md
-  - API: api/index.html
-  - Library reference:
+  - Reference:
+      - C++ and C API: api/index.html
       - reference/building.md
-      - The node: reference/node.md
+      - reference/node.md
       - reference/data-model.md
-      - reference/discovery.md
-      - Discovery on every network: reference/discovery-networks.md
-      - Discovery providers: reference/discovery-providers.md
-      - reference/membership.md
-      - Membership settings: reference/membership-tuning.md
-      - reference/owners.md
       - reference/replication.md
+      - reference/stores.md
       - reference/many-chains.md
       - reference/etcd.md
-      - reference/stores.md
-      - operating/certificates.md
+      - reference/membership.md
+      - reference/membership-tuning.md
+      - reference/owners.md
+      - reference/discovery.md
+      - reference/discovery-networks.md
+      - reference/discovery-providers.md
       - reference/other-languages.md
-      - The simulator: reference/simulator.md
-      - reference/fail-points.md
-  - Operations reference:
       - reference/command.md
       - reference/agent.md
-      - Configuration: reference/configuration.md
-      - operating/monitoring.md
-      - operating/troubleshooting.md
-      - operating/security.md
-      - reference/backups.md
-      - Recovery: reference/recovery.md
-      - Leadership: embedding/leadership.md
-      - Snapshots: embedding/snapshots.md
-      - embedding/followers.md
-      - Wrong state machines: embedding/state-machine-checks.md
+      - reference/configuration.md
       - reference/redis.md
+      - reference/backups.md
+      - reference/recovery.md
+      - reference/simulator.md
+      - reference/fail-points.md
       - reference/bench.md
+      - Benchmark results: source/bench/RESULTS.md
+      - reference/limitations.md
   - Internals:
       - internals/discovery.md
       - internals/membership.md
@@ -95,7 +96,6 @@ nav:
       - The explorer: internals/explorer.md
       - internals/scenarios.md
       - internals/history-format.md
-  - Project:
       - Architecture: source/ARCHITECTURE.md
       - Contributing: source/CONTRIBUTING.md
       - Security policy: source/SECURITY.md

@@ -1,6 +1,6 @@
 artillery_tier(system)
 
-# The guides in docs/guides, and the site (README.md). Builds with sanitizers omit these tests, which run no code that
+# The guides of the manual, and the site (README.md). Builds with sanitizers omit these tests, which run no code that
 # other tests do not run.
 if(ARTILLERY_SANITIZE OR NOT EXISTS /usr/bin/python3)
   return()
@@ -18,9 +18,15 @@ set_tests_properties("${site}" "${planted}" PROPERTIES SKIP_RETURN_CODE 77 TIMEO
 if(NOT TARGET artillery OR NOT TARGET artillery_tls OR NOT ARTILLERY_EXAMPLES)
   return()
 endif()
-file(GLOB guides CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/docs/guides/*.md")
-foreach(guide IN LISTS guides)
-  get_filename_component(name "${guide}" NAME_WE)
+file(GLOB pages CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/docs/*/*.md")
+# A page that gets its first command needs a new test.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${pages})
+foreach(page IN LISTS pages)
+  file(STRINGS "${page}" commands REGEX "^<!-- (unseen )?on ")
+  if(NOT commands)
+    continue()
+  endif()
+  get_filename_component(name "${page}" NAME_WE)
   add_test(NAME "network: guide ${name}"
     COMMAND ${run} --artillery $<TARGET_FILE:artillery> --examples "${PROJECT_BINARY_DIR}/examples" "${name}")
   set_tests_properties("network: guide ${name}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 200 LABELS network)

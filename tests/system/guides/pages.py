@@ -5,7 +5,6 @@ import pathlib
 import re
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-GUIDES = ROOT / "docs" / "guides"
 # Programs that a machine of namespaces does not have. A block that uses one must say so.
 REPLACED = ("apt-get", "systemctl", "journalctl", "g++", "kubectl", "helm")
 
@@ -47,12 +46,25 @@ def read_mark(place, mark):
     return Step(place, verb, words, options)
 
 
+def guides() -> dict[str, pathlib.Path]:
+    """Returns the guides by name. A guide is a page of the manual with at least one of the comments."""
+    marked = re.compile(rf"^<!-- ({'|'.join(WITH_BLOCK + WITHOUT_BLOCK)}) ", re.M)
+    found: dict[str, pathlib.Path] = {}
+    for path in sorted(ROOT.glob("docs/*/*.md")):
+        if marked.search(path.read_text()) and found.setdefault(path.stem, path) != path:
+            raise Wrong(f"the guides {found[path.stem]} and {path} have the same name; rename one")
+    if not found:
+        raise Wrong("no page matches docs/*/*.md and has a marked block; correct the pattern here and in CMakeLists.txt")
+    return found
+
+
 def read(name):
     """Returns the steps of a guide."""
-    page = (GUIDES / f"{name}.md").read_text()
+    path = guides()[name]
+    page = path.read_text()
     steps = []
     for part in PART.finditer(page):
-        place = f"docs/guides/{name}.md:{page.count(chr(10), 0, part.start()) + 1}"
+        place = f"{path.relative_to(ROOT)}:{page.count(chr(10), 0, part.start()) + 1}"
         last = steps[-1] if steps else None
         lacks_block = last and last.verb in WITH_BLOCK and not last.text
         if part["mark"] and not lacks_block:
@@ -108,6 +120,8 @@ def check(name):
     for step in read(name):
         if step.verb == "from":
             check_excerpt(step)
+        if step.verb == "after" and " ".join(step.words) not in guides():
+            raise Wrong(f"{step.place}: expected 'after GUIDE', with one of: {', '.join(guides())}")
         if step.verb == "not" and (step.words[:1] != ["run:"] or len(step.words) < 2):
             raise Wrong(f"{step.place}: expected 'not run: REASON'")
         declared = " ".join(option.partition(":")[0] for option in step.options)

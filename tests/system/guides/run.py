@@ -158,7 +158,7 @@ def follow_guides(arguments):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("guides", nargs="*", help="names of files in docs/guides, without .md; none: only check all texts")
+    parser.add_argument("guides", nargs="*", help="file names of guides in docs/, without .md; none: only check all texts")
     parser.add_argument("--artillery", help="the command to test")
     parser.add_argument("--examples", help="folder with the compiled examples")
     parser.add_argument("--debian", help="root of a clean Debian: machines boot it, and use no stand-ins")
@@ -166,7 +166,7 @@ def main():
     parser.add_argument("--verbose", action="store_true", help="show the commands and their output")
     parser.add_argument("--scratch", help=argparse.SUPPRESS)
     arguments = parser.parse_args()
-    known = sorted(page.stem for page in pages.GUIDES.glob("*.md"))
+    known = sorted(pages.guides())
     if unknown := set(arguments.guides) - set(known):
         parser.error(f"there is no guide {', '.join(unknown)}; there are: {', '.join(known)}")
     if not arguments.guides:
