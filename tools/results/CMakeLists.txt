@@ -1,7 +1,10 @@
 # Result files of benchmarks, and the reports made from them. The command and the programs in bench/ link it.
 add_library(artillery_results STATIC EXCLUDE_FROM_ALL
+  comparison.cpp
+  quantity.cpp
   row.cpp
   run.cpp
+  targets.cpp
   writer.cpp)
 target_link_libraries(artillery_results PUBLIC artillery_support PRIVATE artillery_warnings nlohmann_json::nlohmann_json)
 if(ARTILLERY_SANITIZE OR ARTILLERY_SHORT_BUILD)

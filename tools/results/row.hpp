@@ -16,7 +16,7 @@ enum class direction : std::uint8_t { higher, lower };
 inline constexpr direction higher = direction::higher;
 inline constexpr direction lower = direction::lower;
 
-/// What a system should reach. Only the terminal table of `./dev bench` shows targets.
+/// What a system should reach. Only the tables for the terminal show targets.
 struct target {
   std::optional<double> at_least = {};
   std::optional<double> at_most = {};

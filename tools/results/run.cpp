@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <cstdio>
 #include <ctime>
 #include <fstream>
@@ -39,13 +40,17 @@ std::string current_date() {
 }  // namespace
 
 void run::add(row figure) {
+  if (!std::isfinite(figure.value)) {
+    figure.value = 0;
+    if (figure.error.empty()) figure.error = "the value is not a finite number";
+  }
   rows.push_back(std::move(figure));
 }
 
 void run::add(row figure, const std::vector<double>& rounds) {
   for (const double value : rounds) {
     figure.value = value;
-    rows.push_back(figure);
+    add(figure);
   }
 }
 

@@ -29,10 +29,11 @@ struct run {
   run_context context = {};
   std::vector<row> rows = {};
 
+  /// A value that is not finite becomes an incomplete round.
   void add(row figure);
   /// Adds a copy of `figure` for the value of each round.
   void add(row figure, const std::vector<double>& rounds);
-  /// Returns the result file, with one line for each row. A value that is not finite becomes an incomplete round.
+  /// Returns the result file, with one line for each row.
   [[nodiscard]] std::string json() const;
   /// Writes `json()` to standard output. Throws `std::runtime_error` if that fails.
   void print() const;

@@ -2,8 +2,10 @@
 #include <array>
 #include <cmath>
 #include <cstdio>
+#include <cstdlib>
 #include <nlohmann/json.hpp>
 
+#include "results/quantity.hpp"
 #include "results/run.hpp"
 
 namespace results {
@@ -38,7 +40,7 @@ written_json json_of(const target& wanted) {
 
 /// Google's tools compare times, so a rate becomes the time of one operation.
 written_json google_fields(const row& figure, double value) {
-  const bool is_time = figure.unit == "ns" || figure.unit == "us" || figure.unit == "ms" || figure.unit == "s";
+  const bool is_time = figure.unit != "µs" && nanoseconds_in(figure.unit);  // Google spells it "us"
   const double time = without_noise(figure.unit.ends_with("/s") && value > 0 ? 1e9 / value : value);
   written_json made;
   made["name"] = figure.group + '/' + figure.measure + '/' + figure.system +
@@ -52,8 +54,7 @@ written_json google_fields(const row& figure, double value) {
 }
 
 written_json json_of(const row& figure) {
-  const bool has_value = std::isfinite(figure.value);
-  const double value = has_value ? without_noise(figure.value) : 0;
+  const double value = without_noise(figure.value);
   written_json made = google_fields(figure, value);
   made["group"] = figure.group;
   made["measure"] = figure.measure;
@@ -74,9 +75,9 @@ written_json json_of(const row& figure) {
   if (figure.generator_cpu) made["generator_cpu"] = without_noise(*figure.generator_cpu);
   if (figure.generator_limited) made["generator_limited"] = *figure.generator_limited;
   put_unless_default(made, "note", figure.note);
-  if (!figure.error.empty() || !has_value) {
+  if (!figure.error.empty()) {
     made["error_occurred"] = true;
-    made["error_message"] = figure.error.empty() ? "the value is not a finite number" : figure.error;
+    made["error_message"] = figure.error;
   }
   return made;
 }

@@ -1,0 +1,207 @@
+#include "results/comparison.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <set>
+#include <stdexcept>
+#include <tuple>
+
+#include "results/quantity.hpp"
+
+namespace results {
+namespace {
+
+/// Takes the mean of two middle values. Either one alone would favour a system.
+std::optional<double> middle_of(const std::vector<double>& sorted) {
+  if (sorted.empty()) return std::nullopt;
+  return (sorted[(sorted.size() - 1) / 2] + sorted[sorted.size() / 2]) / 2;
+}
+
+double quotient(double of, double to) {
+  if (to > 0) return of / to;
+  return of <= 0 ? 1 : std::numeric_limits<double>::infinity();
+}
+
+const std::string& percentile_unit_of(const row& figure) {
+  return figure.percentile_unit.empty() ? figure.unit : figure.percentile_unit;
+}
+
+named_texts build_and_machine(const result_file& file) {
+  const run_context& context = file.content.context;
+  return {{"machine", context.machine},
+          {"commit", context.commit},
+          {"compiler", context.compiler},
+          {"optimization", context.optimization}};
+}
+
+named_texts settings_of(const series& one) {
+  named_texts all = one.facts().settings;
+  all.insert(one.file->content.context.settings.begin(), one.file->content.context.settings.end());
+  return all;
+}
+
+/// What must be equal for the rounds of a series.
+auto conditions_of(const series& one) {
+  return std::tuple{one.facts().version, one.facts().guarantees, settings_of(one), build_and_machine(*one.file)};
+}
+
+/// Lists the entries that differ: "clients (16 and 64)".
+std::string differences(named_texts one, named_texts other) {
+  for (const auto& entry : other) one.try_emplace(entry.first);
+  const auto shown = [](const std::string& value) { return value.empty() ? "unknown" : value; };
+  std::string text;
+  for (const auto& [name, value] : one) {
+    if (value != other[name])
+      text += (text.empty() ? "" : ", ") + name + " (" + shown(value) + " and " + shown(other[name]) + ')';
+  }
+  return text;
+}
+
+void add_round(comparison& to, const series& round, bool merges_files) {
+  for (series& known : to.systems) {
+    if (known.label != round.label || (known.file != round.file && !merges_files)) continue;
+    if (conditions_of(known) != conditions_of(round)) continue;
+    known.rounds.push_back(&round.facts());
+    return;
+  }
+  if (to.systems.size() == systems_max)
+    throw std::runtime_error{"'" + to.title() + "' has more than " + std::to_string(systems_max) +
+                             " systems or runs: compare fewer at a time"};
+  const auto rank = [](const series& one) { return std::pair{!one.is_ours(), one.facts().is_floor}; };
+  const auto later = [&](const series& one) { return rank(one) > rank(round); };
+  to.systems.insert(std::find_if(to.systems.begin(), to.systems.end(), later), round);
+}
+
+/// Adds the file to the label of each system that a measure has from several files. It does so in the whole group, so
+/// that a label means the same at all points of a curve.
+void label_by_file(group& table) {
+  std::set<std::string> ambiguous;
+  for (const comparison& measure : table.measures) {
+    std::map<std::string, const result_file*> files;
+    for (const series& one : measure.systems) {
+      if (files.try_emplace(one.label, one.file).first->second != one.file) ambiguous.insert(one.label);
+    }
+  }
+  for (comparison& measure : table.measures) {
+    for (series& one : measure.systems) {
+      if (ambiguous.contains(one.label)) one.label += " (" + one.file->name + ')';
+    }
+  }
+}
+
+/// Warns of series that cannot be compared as they are, and numbers those that still have the same label.
+void mark_unlike(group& table, std::set<std::string>& warnings) {
+  std::map<std::string, const series*> firsts;
+  for (comparison& measure : table.measures) {
+    const series& first = *firsts.try_emplace(measure.facts().measure, measure.systems.data()).first->second;
+    if (first.facts().unit != measure.facts().unit || first.facts().better != measure.facts().better)
+      warnings.insert(table.name + ": '" + first.facts().measure + "' has several units or directions, shown apart.");
+    std::map<std::string, int> counts;
+    for (series& one : measure.systems) {
+      if (const int count = ++counts[one.label]; count > 1) {
+        warnings.insert(table.name + ": runs of " + one.label + " under different conditions are shown apart.");
+        one.label += " #" + std::to_string(count);
+      }
+      if (const std::string unlike = differences(settings_of(first), settings_of(one)); !unlike.empty())
+        warnings.insert(table.name + ": " + first.label + " and " + one.label + " differ in " + unlike + '.');
+    }
+  }
+}
+
+std::vector<std::string> warnings_about(const std::vector<result_file>& files) {
+  std::vector<std::string> found;
+  for (const result_file& file : files) {
+    if (!file.content.context.error.empty())
+      found.push_back(file.name + " is incomplete: " + file.content.context.error);
+    if (const auto unlike = differences(build_and_machine(files.front()), build_and_machine(file)); !unlike.empty())
+      found.push_back(files.front().name + " and " + file.name + " differ in " + unlike + '.');
+  }
+  return found;
+}
+
+}  // namespace
+
+std::vector<double> series::values() const {
+  std::vector<double> found;
+  for (const row* round : rounds) {
+    if (round->error.empty()) found.push_back(round->value);
+  }
+  std::sort(found.begin(), found.end());
+  return found;
+}
+
+std::optional<double> series::median() const {
+  return middle_of(values());
+}
+
+std::map<double, double> series::percentiles() const {
+  std::map<double, std::vector<double>> samples;
+  for (const row* round : rounds) {
+    if (!round->error.empty()) continue;
+    const double factor = nanoseconds_in(percentile_unit_of(*round)).value_or(1);
+    for (const auto& [percent, sample] : round->percentiles) samples[percent].push_back(sample * factor);
+  }
+  std::map<double, double> found;
+  for (auto& [percent, all] : samples) {
+    std::sort(all.begin(), all.end());
+    found[percent] = percent == 0 ? all.front() : percent == 100 ? all.back() : *middle_of(all);
+  }
+  return found;
+}
+
+std::string series::percentile_unit() const {
+  for (const row* round : rounds) {
+    const std::string& unit = percentile_unit_of(*round);
+    if (!round->percentiles.empty()) return nanoseconds_in(unit) ? "ns" : unit;
+  }
+  return {};
+}
+
+std::string comparison::title() const {
+  const std::optional<double> rate = facts().offered_rate;
+  return facts().measure + (rate ? ", " + number_text(*rate) + " offered" : "");
+}
+
+compared_files compare(const std::vector<result_file>& files, bool merges_files) {
+  compared_files made{{}, warnings_about(files)};
+  std::map<std::string, std::size_t> groups;
+  std::map<std::tuple<std::size_t, std::string, std::string, direction, double>, std::size_t> places;
+  for (const result_file& file : files) {
+    for (const row& figure : file.content.rows) {
+      const std::size_t table = groups.try_emplace(figure.group, groups.size()).first->second;
+      if (table == made.groups.size()) made.groups.push_back({figure.group});
+      std::vector<comparison>& measures = made.groups[table].measures;
+      const std::tuple key{table, figure.measure, figure.unit, figure.better, figure.offered_rate.value_or(-1)};
+      const std::size_t place = places.try_emplace(key, measures.size()).first->second;
+      if (place == measures.size()) measures.emplace_back();
+      add_round(measures[place], {figure.system, &file, {&figure}}, merges_files);
+    }
+  }
+  std::set<std::string> warnings;
+  for (group& table : made.groups) {
+    label_by_file(table);
+    mark_unlike(table, warnings);
+  }
+  made.warnings.insert(made.warnings.end(), warnings.begin(), warnings.end());
+  return made;
+}
+
+std::vector<double> ratios(const series& of, const series& to) {
+  std::vector<double> found;
+  const std::optional<double> their_median = to.median();
+  if (!their_median) return found;
+  const bool are_paired = of.file == to.file && of.rounds.size() == to.rounds.size();
+  for (std::size_t i = 0; i < of.rounds.size(); ++i) {
+    if (!of.rounds[i]->error.empty()) continue;
+    const bool has_partner = are_paired && to.rounds[i]->error.empty();
+    found.push_back(quotient(of.rounds[i]->value, has_partner ? to.rounds[i]->value : *their_median));
+  }
+  std::sort(found.begin(), found.end());
+  return found;
+}
+
+std::optional<double> ratio(const series& of, const series& to) {
+  return middle_of(ratios(of, to));
+}
+
+}  // namespace results
