@@ -1,4 +1,4 @@
-"""Runs agents, clusters and etcd for tests and benchmarks. README.md has an example."""
+"""Runs agents, clusters, etcd and Redis for tests and benchmarks. README.md has an example."""
 
 from .addresses import free_port, own_host
 from .agent import Agent
@@ -7,6 +7,7 @@ from .cluster import Cluster
 from .connection import Connection, Json
 from .etcd import Etcd, EtcdMember
 from .processes import Process, Processes, Word, kill, run
+from .redis import Redis, RedisServer
 
 __all__ = ["TIMEOUT", "Agent", "Cluster", "Connection", "Etcd", "EtcdMember", "Failure", "Json", "Process", "Processes",
-           "Word", "check", "free_port", "kill", "own_host", "run", "skip", "wait_until"]
+           "Redis", "RedisServer", "Word", "check", "free_port", "kill", "own_host", "run", "skip", "wait_until"]
