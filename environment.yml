@@ -21,6 +21,7 @@ dependencies:
   - catch2 >=2.13
   - libboost-headers >=1.74
   - libcurl >=7.87
+  - libnghttp2 >=1.52
   - libsqlite >=3.35
   - lmdb
   - openssl >=3.0

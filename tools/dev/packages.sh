@@ -3,7 +3,7 @@
 
 # Packages of Debian and Ubuntu. Of the names in "a|b", the first one that the system offers is installed.
 packages_demo="g++ cmake ninja-build ccache libasio-dev libcereal-dev libcli11-dev nlohmann-json3-dev"
-packages_test="$packages_demo mold pkgconf libcatch2-dev|catch2 libssl-dev liblmdb-dev"
+packages_test="$packages_demo mold pkgconf libcatch2-dev|catch2 libssl-dev liblmdb-dev libnghttp2-dev"
 packages_test+=" libsqlite3-dev librocksdb-dev libtorrent-rasterbar-dev libcurl4-openssl-dev libboost-dev python3 iproute2"
 packages_bench="$packages_test libbenchmark-dev"
 packages_clang="clang-19 libclang-rt-19-dev"

@@ -31,7 +31,8 @@ class grpc_channel {
 public:
   using handler = std::function<void(const grpc_reply&)>;
 
-  /// The channel fails if a unary call takes longer than `timeout`. Throws `failure` in a build without libnghttp2.
+  /// The channel fails if unary calls are pending, and none ends for `timeout`.
+  /// Throws `failure` in a build without libnghttp2.
   grpc_channel(asio::io_context& io, const server_address& server, artillery::duration timeout);
   grpc_channel(const grpc_channel&) = delete;
   grpc_channel& operator=(const grpc_channel&) = delete;

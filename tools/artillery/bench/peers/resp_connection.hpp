@@ -5,6 +5,7 @@
 #include <memory>
 #include <span>
 #include <string_view>
+#include <utility>
 
 #include "artillery/clock.hpp"
 #include "bench/peers/resp_parser.hpp"
@@ -24,7 +25,7 @@ class resp_connection {
 public:
   using handler = std::function<void(const resp_reply&)>;
 
-  /// The connection fails if a reply takes longer than `timeout`.
+  /// The connection fails if commands are pending, and no reply arrives for `timeout`.
   resp_connection(asio::io_context& io, const server_address& server, artillery::duration timeout);
   resp_connection(const resp_connection&) = delete;
   resp_connection& operator=(const resp_connection&) = delete;

@@ -1,0 +1,16 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "bench/client.hpp"
+#include "bench/peers/redis_plan.hpp"
+#include "bench/peers/resp_connection.hpp"
+
+namespace tool::bench {
+
+/// Returns a client of Valkey or Redis. `connect` opens an authenticated connection to the primary.
+[[nodiscard]] std::unique_ptr<client> make_redis_client(
+    const std::function<std::unique_ptr<resp_connection>()>& connect, const redis_plan& plan, const run_scope& scope);
+
+}  // namespace tool::bench
