@@ -1,7 +1,7 @@
 #!/usr/bin/env -S python3 -B
 """Peak memory of backup and restore with RocksDB. An agent is backed up while it is written, and again from its
-directory after a crash. The second backup is restored at one agent, and the first one at three. Fails if a process
-exceeds the limit, or an object is wrong. Needs five times the data in the temporary folder (TMPDIR)."""
+directory after a crash. The second backup is restored at one agent, and the first one at three. Fails if an object
+is wrong. Needs five times the data in the temporary folder (TMPDIR)."""
 import argparse
 import os
 import random
@@ -10,9 +10,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parent.parent
-sys.path.append(str(ROOT / "tools"))
-from harness import Agent, Cluster, Processes, Word, check, kill, wait_until  # noqa: E402
+from clusters.chain import ARTILLERY
+from clusters.rows import OURS, Run, Table, at_most
+from clusters.site import executable, positive
+from harness import Agent, Cluster, Processes, Word, check, kill, wait_until
 
 VALUE_SIZE = 256 << 10
 NOISE = random.Random(1).randbytes(2 * VALUE_SIZE)  # RocksDB compresses each value alone, and gains nothing
@@ -42,21 +43,21 @@ def files_of(agent: Agent) -> dict[Path, tuple[int, int]]:
 
 
 class Trial:
-    def __init__(self, processes: Processes, program: Path) -> None:
-        self.processes, self.program = processes, program
-        self.peak, self._began = 0, time.monotonic()
+    def __init__(self, processes: Processes, program: str, table: Table, limit_mib: int) -> None:
+        self.processes, self.program, self._table, self._limit_mib = processes, program, table, limit_mib
+        self._began = time.monotonic()
 
-    def report(self, step: str, *peaks: int) -> None:
+    def add_peak(self, process: str, *peaks: int) -> None:
         seconds, self._began = time.monotonic() - self._began, time.monotonic()
-        self.peak = max(self.peak, *peaks)
-        print(f"{step:<44}{seconds:6.0f} s   {', '.join(str(each >> 20) for each in peaks)} MiB", flush=True)
+        print(f"{process}: {', '.join(str(each >> 20) for each in peaks)} MiB, after {seconds:.0f} s", file=sys.stderr)
+        self._table.add(f"Peak memory of {process}", "MiB", {OURS: max(peaks) / 2**20}, at_most(self._limit_mib))
 
     def run(self, step: str, *words: Word) -> None:
         command = self.processes.start("command", self.program, *words)
         command.should_run = False
         _, status, usage = os.wait4(command.pid, 0)
         check(status == 0, f"{step} failed: {command.output()}")
-        self.report(step, usage.ru_maxrss << 10)
+        self.add_peak(step, usage.ru_maxrss << 10)
 
     def cluster(self, *names: str) -> Cluster[Agent]:
         options: list[Word] = ["--engine", "rocksdb", "--expect", len(names)]
@@ -68,22 +69,22 @@ class Trial:
         agent.start()
         with ThreadPoolExecutor(WRITERS) as pool:
             list(pool.map(lambda first: write(agent, range(first, count, WRITERS)), range(WRITERS)))
-            self.report("agent, filled", agent.memory_bytes("VmHWM"))
+            self.add_peak("the agent before the backup", agent.memory_bytes("VmHWM"))
             more = range(count, count + count // 10)
             writes = pool.submit(write, agent, more)
-            self.run("backup", "backup", online, "--socket", agent.socket)
+            self.run("the online backup", "backup", online, "--socket", agent.socket)
             writes.result()
-        self.report("agent, after the backup", agent.memory_bytes("VmHWM"))
+        self.add_peak("the agent after the backup", agent.memory_bytes("VmHWM"))
         agent.kill()
         before = files_of(agent)
-        self.run("backup --dir", "backup", offline, "--dir", agent.directory, "--yes")
+        self.run("the offline backup", "backup", offline, "--dir", agent.directory, "--yes")
         check(files_of(agent) == before, "the backup has changed the directory")
         agent.wipe()
         return more.stop
 
     def restore(self, backup: Path, count: int, *names: str) -> None:
         agents = list(self.cluster(*names))
-        self.run(f"restore {backup.name}", "restore", backup, "--dir", agents[0].directory)
+        self.run(f"the restore of the {backup.stem} backup", "restore", backup, "--dir", agents[0].directory)
         backup.unlink()
         for agent in agents:
             agent.launch()
@@ -98,29 +99,27 @@ class Trial:
             with agent.connect() as link:
                 for number in range(count - 1, -1, -1 - count // SAMPLES):
                     check(link.get(key_of(number)).get("value") == value_of(number), f"{key_of(number)} is wrong")
-        self.report(f"agents {', '.join(names)}, until all serve", *(agent.memory_bytes("VmHWM") for agent in agents))
+        self.add_peak(f"an agent in a restored chain of {len(agents)}",
+                      *(agent.memory_bytes("VmHWM") for agent in agents))
         kill(*agents)
         for agent in agents:
             agent.wipe()
 
 
-def main() -> int:
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--mib", type=int, default=5120, help="size of the data (default: 5120)")
-    parser.add_argument("--limit-mib", type=int, default=500, help="resident memory of each process (default: 500)")
-    parser.add_argument("--artillery", type=Path, default=ROOT / "build/release/tools/artillery/artillery",
-                        help="the command (default: the release build)")
+    parser.add_argument("--mib", type=positive, default=5120, help="size of the data (default: 5120)")
+    parser.add_argument("--limit-mib", type=positive, default=500, help="target for each process (default: 500)")
+    parser.add_argument("--artillery", type=executable, default=ARTILLERY, help="default: the release build")
     options = parser.parse_args()
     count = (options.mib << 20) // VALUE_SIZE
-    with Processes() as processes:
-        trial = Trial(processes, options.artillery.absolute())
+    with Run("backup_memory") as run, Processes() as processes:
+        table = Table(run, f"Backup and restore of {options.mib:,} MiB in RocksDB", value_bytes=VALUE_SIZE)
+        trial = Trial(processes, options.artillery, table, options.limit_mib)
         online, offline = processes.folder / "online.backup", processes.folder / "offline.backup"
         trial.restore(offline, trial.back_up(count, online, offline), "alone")
         trial.restore(online, count, "a", "b", "c")
-    is_met = trial.peak <= options.limit_mib << 20
-    print(f"peak: {trial.peak >> 20} MiB; target: at most {options.limit_mib} MiB: {'met' if is_met else 'MISSED'}")
-    return 0 if is_met else 1
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

@@ -4,10 +4,9 @@ import argparse
 import functools
 import os
 
-from clusters.kernel_counts import system_calls
+from clusters.kernel_counts import mount_tracefs, system_calls
 from clusters.machine_counts import chain_rows, entry_rows, memory_rows, put_rows
-from clusters.machine_options import add_member_options
-from clusters.machine_report import report
+from clusters.machine_options import add_member_options, new_run
 from clusters.site import run_program, some_of
 
 GROUPS = {"entries": entry_rows, "memory": memory_rows, "puts": put_rows, "chains": chain_rows}
@@ -21,17 +20,19 @@ def arguments() -> argparse.Namespace:
     add_member_options(parser)
     given = parser.parse_args()
     try:
+        if given.system_calls:
+            mount_tracefs()
         with system_calls([os.getpid()] if given.system_calls else []):
             return given
-    except OSError as error:
-        parser.error(f"cannot count system calls: {error}. Run this as root, after "
-                     "`mount -t tracefs none /sys/kernel/tracing`, or add --no-system-calls")
+    except (OSError, RuntimeError) as error:
+        parser.error(f"cannot count system calls: {error}. Run this as root, or add --no-system-calls")
 
 
-def main() -> bool:
+def main() -> None:
     given = arguments()
-    rows = [row for name in given.only for row in GROUPS[name](given)]
-    return report(rows, f"for one operation, summed over three processes; data in {given.dir}", given)
+    with new_run("counts", given) as run:
+        for name in given.only:
+            GROUPS[name](run, given)
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 #!/usr/bin/env -S python3 -B
 """Measures the latency of reads beside 10,000 idle and some faulty clients, at the replica's port and the Redis port.
-Fails if they make the 99th percentile three times as long."""
+They should make the 99th percentile at most three times as long."""
 import argparse
 import contextlib
 import itertools
@@ -11,12 +11,15 @@ from collections.abc import Callable
 from pathlib import Path
 
 from clusters.chain import ARTILLERY
+from clusters.rows import OURS, Run, Table, at_most
 from clusters.site import executable, positive
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "tests/tool"))
-from disturbances import PORTS, faulty_clients, idle_clients, serving  # noqa: E402
+from disturbances import RedisPort, ReplicaPort, faulty_clients, idle_clients, serving  # noqa: E402
 
 SLOWDOWN_MAX = 3
+PORTS = {"replication port": ReplicaPort, "Redis port": RedisPort}
+ALONE = "without other clients"
 
 
 class ProcessorWaits(contextlib.ExitStack):
@@ -50,23 +53,22 @@ def slowest_of_hundred(pid: int, read: Callable[[], object]) -> float:
     return best
 
 
-def main() -> bool:
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
     parser.add_argument("--artillery", type=executable, default=ARTILLERY, help="path of the agent")
     parser.add_argument("--threads", type=positive, nargs="+", default=[1, 3], help="of the agent")
     given = parser.parse_args()
-    met = []
-    for kind, threads in itertools.product(PORTS, given.threads):
-        with serving(given.artillery, threads, kind) as (agent, port), port.connect() as user:
-            alone = slowest_of_hundred(agent.pid, lambda: port.read(user))
-            others = idle_clients(port) + faulty_clients(port)
-            beside = slowest_of_hundred(agent.pid, lambda: port.read(user))
-            met.append(beside < SLOWDOWN_MAX * alone)
-            print(f"{kind.__name__}, --threads {threads}: {alone * 1e6:.0f} us alone, {beside * 1e6:.0f} us beside "
-                  f"{len(others)} clients: {'met' if met[-1] else 'MISSED'}")
-            others.clear()
-    return all(met)
+    with Run("crowded_ports") as run:
+        for name, threads in itertools.product(PORTS, given.threads):
+            with serving(given.artillery, threads, PORTS[name]) as (agent, port), port.connect() as user:
+                alone = slowest_of_hundred(agent.pid, lambda: port.read(user))
+                others = idle_clients(port) + faulty_clients(port)
+                crowded = slowest_of_hundred(agent.pid, lambda: port.read(user))
+                Table(run, "Crowded ports", other_clients=len(others)).add(
+                    f"99th percentile of a read at a crowded {name}, --threads {threads}", "us",
+                    {OURS: 1e6 * crowded, ALONE: 1e6 * alone}, at_most(SLOWDOWN_MAX, of=ALONE))
+                others.clear()
 
 
 if __name__ == "__main__":
-    sys.exit(0 if main() else 1)
+    main()

@@ -3,7 +3,6 @@
 import argparse
 import functools
 import itertools
-import json
 import multiprocessing
 import shutil
 import signal
@@ -14,17 +13,20 @@ from pathlib import Path
 
 from clusters.chain import ARTILLERY, Chain, agent_builds
 from clusters.etcd import ETCD, Etcd
-from clusters.failover_report import SHARES_OF_LEADER, STATES, columns_of, print_table, rows_of
-from clusters.failover_trial import FAULTS, Figures, Trial, run_trial
-from clusters.machines import OURS
-from clusters.site import executable, positive, run_facts, run_program, some_of
+from clusters.failover_rows import SHARES_OF_LEADER, Results, failover_rows
+from clusters.failover_trial import FAULTS, STATES, Figures, Trial, run_trial
+from clusters.rows import ETCD_PEER, Run, file_system_of
+from clusters.site import executable, positive, run_program, some_of
+from harness import check
+
+FEW_TIMES = 3
 
 
 def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
     add = parser.add_argument
     add("--peers", action="store_true", help="also measure etcd's leader and follower")
-    add("--times", type=positive, default=20, help="trials of each case that has a target; others have fewer")
+    add("--times", type=positive, default=20, help=f"trials of a case; at most {FEW_TIMES} if no target needs it")
     for option, known in (("--faults", FAULTS), ("--positions", Chain.POSITIONS), ("--chains", STATES)):
         add(option, type=functools.partial(some_of, known), default=",".join(known), help="only these")
     add("--jobs", type=positive, default=4, help="clusters that run side by side")
@@ -37,8 +39,6 @@ def arguments() -> argparse.Namespace:
     add("--keep", type=Path, metavar="DIR", help="keep the logs of slow and failed trials there")
     add("--keep-above", type=float, default=500, metavar="MS", help="a trial with a longer pause is slow")
     add("--log-level", choices=["debug", "info", "warning"], default="info", help="of the agents")
-    add("-o", "--format", choices=["table", "json"], default="table", help="how to print")
-    add("--columns", type=argparse.FileType("w"), metavar="FILE", help="write each trial's figures, for plot.gp")
     given = parser.parse_args()
     if given.peers and not shutil.which(given.etcd):
         parser.error(f"'{given.etcd}' is not a program: `./dev bench failover --peers` unpacks etcd")
@@ -51,13 +51,13 @@ def trials_of(given: argparse.Namespace) -> list[Trial]:
     """The cases take turns, so that a disturbance of the machine affects all alike."""
     trials = []
     for number, state, fault in itertools.product(range(given.times), given.chains, given.faults):
-        if state == "busy" or (fault in ("kill", "stop") and number < given.times / 10):
-            peers = Etcd.POSITIONS if given.peers and state == "busy" and fault != "leave" else []
-            if number >= given.times / 4:  # only the cases that are the base of a target need all trials
+        if state == "busy" or (fault in ("kill", "stop") and number < FEW_TIMES):
+            peers = Etcd.POSITIONS if given.peers and state != "large" and fault != "leave" else []
+            if number >= FEW_TIMES:  # only the cases that are the base of a target need all trials
                 peers = peers[:1] if fault in SHARES_OF_LEADER else []
             trials += [Trial(state, fault, position, number, build)
                        for position in given.positions for build in agent_builds(given)]
-            trials += [Trial(state, fault, position, number, "etcd") for position in peers]
+            trials += [Trial(state, fault, position, number, ETCD_PEER) for position in peers]
     return trials
 
 
@@ -80,30 +80,26 @@ def attempt(given: argparse.Namespace, trial: Trial) -> tuple[Trial, Figures]:
     return trial, figures
 
 
-def main() -> bool:
-    given = arguments()
-    columns = vars(given).pop("columns")  # a file cannot be passed to the pool
-    results: dict[Trial, Figures] = {}
+def run_trials(given: argparse.Namespace) -> Results:
+    results: Results = {}
     for is_large in (False, True):  # large chains run alone, since filling them disturbs others
         trials = [trial for trial in trials_of(given) if (trial.state == "large") == is_large]
         with multiprocessing.Pool(1 if is_large else given.jobs, signal.signal, (signal.SIGINT, signal.SIG_IGN),
                                   maxtasksperchild=1) as pool:
             results.update(pool.imap_unordered(functools.partial(attempt, given), staggered(trials, given.jobs)))
-    rows = list(rows_of(results))
-    if columns:
-        print(columns_of(results), end="", file=columns, flush=True)
-    if given.format == "json":
-        facts = run_facts() | {"jobs": given.jobs, "dir": given.dir}
-        print(json.dumps([row | facts for row in rows], indent=2))
-    else:
-        print(f"clusters side by side: {given.jobs}, data in {given.dir}")
-        print_table(rows)
-    failed = sum(not figures for figures in results.values())
-    writes = sum(one.get("failed_writes", 0) for trial, one in results.items() if trial.build == OURS)
-    missed = sum(not row["met"] for row in rows)
-    sys.stdout.flush()
-    print(f"\nmissed targets: {missed}, failed trials: {failed}, failed writes of ours: {writes}", file=sys.stderr)
-    return missed + failed + writes == 0
+    return results
+
+
+def main() -> None:
+    given = arguments()
+    with Run("failover", trials=given.times, concurrent_clusters=given.jobs, warm_up_seconds=given.warm_up,
+             file_system=file_system_of(given.dir)) as run:
+        if given.peers:
+            run.find_version(ETCD_PEER, given.etcd, "--version")
+        results = run_trials(given)
+        failover_rows(run, results, given.positions, given.large_mib)
+        failed = sum(not figures for figures in results.values())
+        check(not failed, f"{failed} of {len(results)} trials have failed: see above, or keep their logs with --keep")
 
 
 if __name__ == "__main__":

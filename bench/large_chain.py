@@ -1,20 +1,22 @@
 #!/usr/bin/env -S python3 -B
 """Three durable agents with millions of objects: a replica joins under writes, all restart, and everything is erased.
-Fails if a target is missed. Six million objects need about 6 GB of memory and 8 GB of disk."""
+Six million objects need about 6 GB of memory and 8 GB of disk."""
 import argparse
 import contextlib
 import itertools
 import random
 import shutil
 import socket
+import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from clusters.chain import ARTILLERY, REDIS_PORT, Chain, command
-from clusters.site import ADDRESSES, Site, executable, new_site, positive, run_program
-from harness import Json, kill, wait_until
+from clusters.rows import OURS, Run, Table, at_most, file_system_of
+from clusters.site import ADDRESSES, Site, executable, new_site, positive, positive_seconds, run_program
+from harness import Json, check, kill, wait_until
 
 CLIENTS = 4
 BATCH = 1000  # objects in flight for each client
@@ -25,11 +27,7 @@ INSERTS = command(b"MSET", *(word for key in KEYS for word in (key, VALUE)))
 UPDATES = b"".join(command(b"SET", key, VALUE) for key in KEYS)
 STEP_SECONDS_MAX = 300
 RATE_ROUNDS = 4
-
-
-def report(figures: str, target: str, is_met: bool) -> bool:
-    print(f"{figures}; target: {target}: {'met' if is_met else 'MISSED'}", flush=True)
-    return is_met
+FIRST_READ_TO_LOG_MAX, LEFT_MB_MAX = 1.3, 200
 
 
 class Writer:
@@ -63,44 +61,38 @@ def rate_of(writers: list[Writer]) -> float:
     return sum(writer.written for writer in writers) / max(writer.seconds for writer in writers)
 
 
-def summary(writers: list[Writer]) -> str:
-    return (f"{rate_of(writers):,.0f} objects/s for {max(writer.seconds for writer in writers):.1f} s, "
-            f"{sum(writer.failed for writer in writers)} failed, "
-            f"slowest batch {1000 * max(writer.longest for writer in writers):.0f} ms")
-
-
 class Trial:
-    def __init__(self, site: Site, program: str, batches: int) -> None:
-        self._site, self._batches = site, batches
+    def __init__(self, site: Site, program: str, batches: int, table: Table) -> None:
+        self._site, self._batches, self._table = site, batches, table
         self._chain = Chain(site, program, "info")
         self._empty = self._megabytes()
 
-    def fill(self) -> bool:
+    def fill(self) -> None:
         writers = self._writers()
         writers[0].insert(range(1))
         views = len(self._chain.views())
         with ThreadPoolExecutor(CLIENTS) as threads:
             list(threads.map(Writer.insert, writers, (range(1 + i, self._batches, CLIENTS) for i in range(CLIENTS))))
         changes = len(self._chain.views()) - views
-        return report(f"fill: {summary(writers)}, {changes} view changes", "no failure or change",
-                      changes == 0 and not any(writer.failed for writer in writers))
+        self._add_writes("the fill", writers)
+        self._table.add("View changes during the fill", "", {OURS: changes}, at_most(0))
 
-    def highest_rate(self) -> float:
+    def highest_rate(self, seconds: float) -> float:
         """Returns the best of several rounds, since the replicas may still compact their logs after the fill."""
-        rates = [self._unlimited_rate() for _ in range(RATE_ROUNDS)]
-        print(f"highest rate: {max(rates):,.0f} writes/s (slowest round: {min(rates):,.0f})", flush=True)
+        rates = [self._unlimited_rate(seconds) for _ in range(RATE_ROUNDS)]
+        self._table.add_rate("Updates per second after the fill", {OURS: rates})
         return max(rates)
 
-    def _unlimited_rate(self) -> float:
-        """The clients update single objects for five seconds."""
+    def _unlimited_rate(self, seconds: float) -> float:
+        """The clients update single objects."""
         writers, over = self._writers(), threading.Event()
-        threading.Timer(5, over.set).start()
+        threading.Timer(seconds, over.set).start()
         with ThreadPoolExecutor(len(writers)) as threads:
             for writing in [threads.submit(writer.update, self._batches, float("inf"), over) for writer in writers]:
                 writing.result()
         return rate_of(writers)
 
-    def join(self, rate: float) -> bool:
+    def join(self, rate: float) -> None:
         """The tail loses its objects, and keeps its vote."""
         self._wait_for_chain()
         tail = self._chain.members()[-1]
@@ -122,10 +114,11 @@ class Trial:
                 over.set()
             for each in writing:
                 each.result()
-        return report(f"join with {rate:,.0f} writes/s offered: {summary(writers)}", "it joins",
-                      joined and not any(writer.failed for writer in writers))
+        check(joined, f"the replica has not joined within {STEP_SECONDS_MAX} s, at {rate:,.0f} writes per second")
+        self._table.add_rate("Writes per second offered during the join", {OURS: rate})
+        self._add_writes("the join", writers)
 
-    def restart(self) -> bool:
+    def restart(self) -> None:
         self._wait_for_chain()
         kill(*self._chain.agents.values())
         began = time.monotonic()
@@ -146,23 +139,34 @@ class Trial:
             slowest = time.monotonic() - began
             served = reading.result()
         self._wait_for_chain()
-        return report(f"restart: slowest log {slowest:.1f} s, first read {served:.1f} s ({served / slowest:.2f} x), "
-                      f"three copies {time.monotonic() - began:.1f} s", "1.3 x", served <= 1.3 * slowest)
+        self._table.add("Time from a restart until all logs are read", "s", {OURS: slowest})
+        self._table.add("Time from a restart to the first read", "s", {OURS: served},
+                        at_most(FIRST_READ_TO_LOG_MAX * slowest))
+        self._table.add("Time from a restart until there are three copies", "s", {OURS: time.monotonic() - began})
 
-    def erase(self) -> bool:
-        memory, disk = self._above_empty()
+    def erase(self) -> None:
+        full = self._above_empty()
         began, views = time.monotonic(), len(self._chain.views())
         bounds = [f"k{self._batches * i // CLIENTS:07d}" for i in range(CLIENTS + 1)]
         with ThreadPoolExecutor(CLIENTS) as threads:
             erased = sum(threads.map(self._erase_range, bounds, bounds[1:]))
         ended = time.monotonic()
-        has_all = report(f"erase: {erased:,} objects with {memory:.0f} MB of memory and {disk:.0f} MB of disk in "
-                         f"{ended - began:.1f} s", "all objects", erased == self._batches * BATCH)
-        while max(left := self._above_empty()) > 200 and time.monotonic() < ended + 60:
+        check(erased == self._batches * BATCH, f"{erased:,} objects were erased: expected {self._batches * BATCH:,}")
+        while max(left := self._above_empty()) > LEFT_MB_MAX and time.monotonic() < ended + 60:
             time.sleep(0.5)
-        return report(f"{time.monotonic() - ended:.0f} s later: {left[0]:.0f} MB of memory and {left[1]:.0f} MB of "
-                      f"disk above an empty node's, {len(self._chain.views()) - views} view changes",
-                      "200 MB within 60 s", max(left) <= 200) and has_all
+        self._table.add("Time to erase all objects", "s", {OURS: ended - began})
+        self._table.add("Time from the erase until the space is released", "s", {OURS: time.monotonic() - ended})
+        self._table.add("View changes during the erase", "", {OURS: len(self._chain.views()) - views})
+        for kind, before, after in zip(("Memory", "Disk space"), full, left):
+            self._table.add(f"{kind} above an empty node's, before the erase", "MB", {OURS: before})
+            self._table.add(f"{kind} above an empty node's, after the erase", "MB", {OURS: after}, at_most(LEFT_MB_MAX))
+
+    def _add_writes(self, step: str, writers: list[Writer]) -> None:
+        print(f"{step} has ended", file=sys.stderr)
+        self._table.add_rate(f"Objects written per second during {step}", {OURS: rate_of(writers)})
+        self._table.add(f"Duration of {step}", "s", {OURS: max(each.seconds for each in writers)})
+        self._table.add(f"Slowest batch during {step}", "s", {OURS: max(each.longest for each in writers)})
+        self._table.add(f"Failed writes during {step}", "", {OURS: sum(each.failed for each in writers)}, at_most(0))
 
     def _writers(self) -> list[Writer]:
         """Uses both agents that stay, since each has at most 256 writes in flight."""
@@ -202,17 +206,24 @@ class Trial:
         return [now - empty for now, empty in zip(self._megabytes(), self._empty)]
 
 
-def main() -> bool:
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
     parser.add_argument("--objects", type=positive, default=6_000_000, help="of 100 bytes; rounded up to thousands")
+    parser.add_argument("--seconds", type=positive_seconds, default=5, help="of each round at the highest rate")
     parser.add_argument("--artillery", type=executable, default=ARTILLERY, help="path of the agent")
     parser.add_argument("--keep", type=Path, metavar="DIR", help="keep the logs there")
     parser.add_argument("--dir", default="/var/tmp", help="where the agents keep their data")
     given = parser.parse_args()
-    with new_site(given.dir) as site:
+    batches = (given.objects + BATCH - 1) // BATCH
+    with Run("large_chain", file_system=file_system_of(given.dir)) as run, new_site(given.dir) as site:
+        table = Table(run, f"A chain of {batches * BATCH:,} objects", value_bytes=len(VALUE), clients=CLIENTS,
+                      batch=BATCH)
         try:
-            trial = Trial(site, given.artillery, (given.objects + BATCH - 1) // BATCH)
-            return all([trial.fill(), trial.join(trial.highest_rate() / 2), trial.restart(), trial.erase()])
+            trial = Trial(site, given.artillery, batches, table)
+            trial.fill()
+            trial.join(trial.highest_rate(given.seconds) / 2)
+            trial.restart()
+            trial.erase()
         finally:
             if given.keep:
                 site.keep_logs(given.keep)

@@ -10,8 +10,8 @@ from pathlib import Path
 from clusters import shares
 from clusters.chain import ARTILLERY
 from clusters.etcd import ETCD
-from clusters.machine_report import report
 from clusters.redis_cluster import REDIS
+from clusters.rows import Run, file_system_of
 from clusters.scale_lone import lone_rows
 from clusters.scale_pauses import crash_rows, idle_rows, move_rows
 from clusters.scale_resize import resize_rows
@@ -46,7 +46,6 @@ def arguments() -> argparse.Namespace:
     add("--redis", default=REDIS, help="path of redis-server")
     add("--etcd", default=ETCD, help="path of etcd")
     add("--keep", type=Path, metavar="DIR", help="keep the logs of crashes and moves there")
-    add("-o", "--format", choices=["table", "json"], default="table", help="how to print")
     given = parser.parse_args()
     for group, program in (("speed", given.redis), ("crash", given.etcd)):
         if given.peers and group in given.only and not shutil.which(program):
@@ -56,14 +55,14 @@ def arguments() -> argparse.Namespace:
     return given
 
 
-def main() -> bool:
+def main() -> None:
     given = arguments()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # removes the control groups and the files
     if "speed" in given.only:
         shares.parent_group()
-    rows = [row for name in given.only for row in GROUPS[name](given)]
-    heading = f"synced data in {given.dir}; for speeds, each node has {given.share} % of a processor"
-    return report(rows, heading, given, share=given.share)
+    with Run("scale", seconds=given.seconds, file_system=file_system_of(given.dir)) as run:
+        for name in given.only:
+            GROUPS[name](run, given)
 
 
 if __name__ == "__main__":

@@ -7,8 +7,7 @@ from pathlib import Path
 from clusters.chain import BUILD
 from clusters.machine_database import database_rows
 from clusters.machine_leaders import failover_rows, hand_over_rows, term_rows
-from clusters.machine_options import add_member_options
-from clusters.machine_report import report
+from clusters.machine_options import add_member_options, new_run
 from clusters.machine_space import growth_rows, snapshot_rows
 from clusters.machine_speed import TARGETS, speed_rows
 from clusters.site import positive, run_program, some_of
@@ -39,11 +38,11 @@ def arguments() -> argparse.Namespace:
     return given
 
 
-def main() -> bool:
+def main() -> None:
     given = arguments()
-    rows = [row for rows_of in dict.fromkeys(GROUPS[name] for name in given.only) for row in rows_of(given)]
-    heading = f"entries of 256 bytes, data in {given.dir}" + given.peers * "; libraft takes all calls at its leader"
-    return report(rows, heading, given)
+    with new_run("state_machine", given) as run:
+        for add_rows in dict.fromkeys(GROUPS[name] for name in given.only):
+            add_rows(run, given)
 
 
 if __name__ == "__main__":

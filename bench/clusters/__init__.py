@@ -2,4 +2,4 @@
 import sys
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[2] / "tools"))  # for the harness
+sys.path.append(str(Path(__file__).resolve().parents[2] / "tools"))  # for harness and results

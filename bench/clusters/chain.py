@@ -6,8 +6,8 @@ from typing import Any
 
 from harness import Agent, wait_until
 
-from .machines import BASELINE, OURS
 from .pulse import Pulse
+from .rows import BASELINE, OURS
 from .site import ADDRESSES, Site, entering
 
 BUILD = Path(__file__).resolve().parents[2] / "build"

@@ -14,6 +14,7 @@ from .etcd import Etcd
 from .pulse import Pulse
 from .site import Site, new_site
 
+STATES = ["busy", "idle", "large"]
 SIGNALS = {"kill": signal.SIGKILL, "leave": signal.SIGTERM, "stop": signal.SIGSTOP}
 SYNC_SECONDS = {"hang": 600, "slow": 1}
 FAULTS = [*SIGNALS, "cut", *SYNC_SECONDS]
@@ -27,7 +28,7 @@ class Trial(NamedTuple):
     fault: str
     position: str
     number: int
-    build: str  # or "etcd"
+    system: str
 
 
 def note(site: Site, text: str) -> None:
@@ -71,7 +72,7 @@ def bring_back(site: Site, chain: Chain, victim: str, writes: Pulse) -> Figures:
 
 
 def measure(site: Site, trial: Trial, given: argparse.Namespace) -> Figures:
-    program = agent_builds(given).get(trial.build)
+    program = agent_builds(given).get(trial.system)
     chain = Chain(site, program, given.log_level) if program else None
     cluster = chain or Etcd(site, given.etcd)
     if chain and trial.state == "large":

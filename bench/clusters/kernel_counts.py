@@ -7,7 +7,12 @@ import struct
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-TRACEPOINT = Path("/sys/kernel/tracing/events/raw_syscalls/sys_enter/id")
+from harness import run
+
+from .site import unshare
+
+TRACEFS = Path("/sys/kernel/tracing")
+TRACEPOINT = TRACEFS / "events/raw_syscalls/sys_enter/id"
 PERF_EVENT_OPEN = {"x86_64": 298, "aarch64": 241}
 PERF_TYPE_TRACEPOINT, PERF_ATTR_SIZE, PERF_INHERIT = 2, 64, 2
 
@@ -22,6 +27,13 @@ def tcp_messages(pid: int) -> int:
 def sent_bytes(pid: int) -> int:
     """Returns the bytes, with headers, that the machine of this process has sent to the bridge."""
     return int(Path(f"/proc/{pid}/net/dev").read_text().partition("eth0:")[2].split()[8])
+
+
+def mount_tracefs() -> None:
+    """Mounts it for this process and its children, unless the host has done so."""
+    if not TRACEPOINT.exists():
+        unshare()
+        run("mount", "-n", "-t", "tracefs", "none", TRACEFS)
 
 
 def _open_counter(thread: int) -> int:

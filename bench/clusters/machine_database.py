@@ -10,13 +10,13 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from harness import Word, check, run
+import harness
+from harness import Word, check
 
 from .kernel_counts import sent_bytes
-from .machine_report import Row, row_of
 from .machine_space import ADDED_MIB_MAX, disk_mib, memory_mib, take_peak_mib
-from .machines import OURS
 from .rocksdb_servers import WAIT_SECONDS_MAX, RocksdbServer
+from .rows import OURS, Run, Table, at_least, at_most
 from .site import ADDRESSES, Site, entering, new_site
 
 DONOR, RECEIVER, COPY = "a", "b", "plain copy"
@@ -38,7 +38,8 @@ def copy_seconds(database: Path, given: argparse.Namespace) -> float:
                               prefix=entering(RECEIVER))
         receiver.wait_until("the receiver listens", lambda: "listening" in receiver.output())
         drop_from_cache(database)
-        sender = run(*entering(DONOR), *program, "send", database, ADDRESSES[RECEIVER], timeout=WAIT_SECONDS_MAX)
+        sender = harness.run(*entering(DONOR), *program, "send", database, ADDRESSES[RECEIVER],
+                             timeout=WAIT_SECONDS_MAX)
     print(f"{COPY}: {float(sender.stdout):.1f} s", file=sys.stderr)
     return float(sender.stdout)
 
@@ -91,45 +92,42 @@ def new_transfer(database: Path, given: argparse.Namespace) -> Iterator[Transfer
                 site.keep_logs(given.keep / "rocksdb")
 
 
-def join_rows(transfer: Transfer, floor_seconds: float) -> Iterator[Row]:
+def join_rows(table: Table, transfer: Transfer, floor_seconds: float) -> None:
     site, donor, began = transfer.site, transfer.donor, time.monotonic()
-    figures = {}
 
     def note(label: str) -> float:
-        figures[label] = seconds = time.monotonic() - began
-        print(f"{label}: {seconds:.1f}", file=sys.stderr)
+        seconds = time.monotonic() - began
+        table.add(f"Time from the {label}", "s", {OURS: seconds})
+        print(f"{label}: {seconds:.1f} s", file=sys.stderr)
         return seconds
 
     with disk_samples(site, DONOR) as disk:
         donor.wait_for_reply("put first 1", "ok")
-        note("adoption until the first write, s")
+        note("adoption until the first write")
         before = {DONOR: memory_mib(site, DONOR, "VmRSS"), RECEIVER: 0.0}
         drop_from_cache(transfer.database)
         with donor.writes() as writes:
             began = time.monotonic()
             receiver = transfer.add_receiver()
             receiver.wait_for_bytes(1)
-            note("join until the first byte, s")
+            note("join until the first byte")
             receiver.wait_for_bytes(transfer.mib << 20)
-            note("join until the last byte, s")
+            note("join until the last byte")
             transfer.wait_until_current(receiver)
-            seconds = note("join until a linearizable read, s")
-            figures |= {"longest gap of writes meanwhile, ms": 1000 * writes.longest_gap(began),
-                        "failed writes": len(writes.errors), "snapshots loaded": receiver.count("snapshots_loaded")}
-    for label, figure in figures.items():
-        yield row_of(f"a RocksDB of {transfer.mib:,} MiB", label, {OURS: figure})
-    floor = transfer.mib / floor_seconds
-    yield row_of("speed of the join, MiB per second", "until a linearizable read",
-                 {OURS: transfer.mib / seconds, COPY: floor}, least=SPEED_RATIO_MIN * floor)
-    for label, start, peak, limit in (
-            ("memory of the donor", before[DONOR], take_peak_mib(site, DONOR), ADDED_MIB_MAX),
-            ("memory of the new node", before[RECEIVER], take_peak_mib(site, RECEIVER), ADDED_MIB_MAX),
-            ("disk of the donor", disk[0], max(disk), ADDED_DISK_MIB_MAX)):
-        yield row_of("added by adoption and join, MiB", label, {"before": start, "peak": peak, OURS: peak - start},
-                     most=limit)
+            seconds = note("join until a linearizable read")
+            table.add("Longest write pause during the join", "ms", {OURS: 1000 * writes.longest_gap(began)})
+            table.add("Failed writes during the join", "", {OURS: len(writes.errors)})
+            table.add("Snapshots that the new node loads", "", {OURS: receiver.count("snapshots_loaded")})
+    table.add("Speed of the join", "MiB/s", {OURS: transfer.mib / seconds, COPY: transfer.mib / floor_seconds},
+              at_least(SPEED_RATIO_MIN, of=COPY), better="higher")
+    for label, name in (("donor", DONOR), ("new node", RECEIVER)):
+        table.add(f"Memory that the join adds at the {label}", "MiB", {OURS: take_peak_mib(site, name) - before[name]},
+                  at_most(ADDED_MIB_MAX))
+    table.add("Disk space that adoption and join add at the donor", "MiB", {OURS: max(disk) - disk[0]},
+              at_most(ADDED_DISK_MIB_MAX))
 
 
-def resume_row(transfer: Transfer) -> Row:
+def resume_row(table: Table, transfer: Transfer) -> None:
     def sent_percent() -> float:
         return 100 * sent_bytes(transfer.donor.process.pid) / (transfer.mib << 20)
 
@@ -141,24 +139,25 @@ def resume_row(transfer: Transfer) -> Row:
         before = sent_percent()
         receiver.process.launch()
         transfer.wait_until_current(receiver)
-    return row_of("sent after an interruption, %", f"kill -9 of the new node at {INTERRUPTED_PERCENT} %",
-                  {"before": before, OURS: sent_percent() - before}, most=RESENT_PERCENT_MAX)
+    table.add(f"Share of the database sent after SIGKILL of the new node at {INTERRUPTED_PERCENT} %", "%",
+              {OURS: sent_percent() - before}, at_most(RESENT_PERCENT_MAX))
 
 
-def database_rows(given: argparse.Namespace) -> Iterator[Row]:
+def database_rows(run: Run, given: argparse.Namespace) -> None:
     fill, needed = given.programs.absolute() / "bench_rocksdb_fill", 2 * given.database_mib + 1024
     for program in (fill, given.server):
         check(program.exists(), f"there is no {program}: `./dev bench state_machine --only database` builds it")
     check(shutil.disk_usage(given.dir).free >> 20 >= needed,
           f"{given.dir} has less than {needed:,} MiB free: choose another --dir, or lower --database-mib")
+    table = Table(run, f"A node joins a RocksDB of {given.database_mib:,} MiB", digests=given.digests)
     with tempfile.TemporaryDirectory(prefix="artillery-", dir=given.dir) as folder:
         database = Path(folder)
         print(f"creating a RocksDB of {given.database_mib:,} MiB", file=sys.stderr)
-        run(fill, database, given.database_mib, timeout=None)
+        harness.run(fill, database, given.database_mib, timeout=None)
         if "database" in given.only:
             floor_seconds = min(copy_seconds(database, given) for _ in range(2))
             with new_transfer(database, given) as transfer:
-                yield from join_rows(transfer, floor_seconds)
+                join_rows(table, transfer, floor_seconds)
         if "resume" in given.only:
             with new_transfer(database, given) as transfer:
-                yield resume_row(transfer)
+                resume_row(table, transfer)

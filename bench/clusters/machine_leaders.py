@@ -1,18 +1,16 @@
 """A single writer with a term: the pauses of a failover and of a hand-over, and the cost of an append."""
 import argparse
 import random
-import statistics
 import sys
 import time
-from collections.abc import Iterator
 
 from harness import check, wait_until
 
 from .chain import Chain
-from .machine_report import Row, median_row, ratio_row, row_of
 from .machine_turns import CPU_TIME, RATE, Case, measure, warm_clusters
-from .machines import OURS, RAFT, TERMS, Load, Machines, Member, new_machines
+from .machines import TERMS, Load, Machines, Member, new_machines
 from .rounds import interleave, samples_of
+from .rows import OURS, RAFT, Run, Table, at_least, at_most
 
 FAILOVER_RATIO_MAX, HAND_OVER_MS_MAX, TERM_RATIO_MIN = 0.5, 100, 0.95
 PLAIN = "without a term"
@@ -50,14 +48,14 @@ def failover_ms(product: str, position: str, given: argparse.Namespace) -> float
     return pause
 
 
-def failover_rows(given: argparse.Namespace) -> Iterator[Row]:
+def failover_rows(run: Run, given: argparse.Namespace) -> None:
     pauses = interleave(Chain.POSITIONS + [RAFT] * given.peers, given.rounds, lambda name: (
         failover_ms(RAFT, "head", given) if name == RAFT else failover_ms(OURS, name, given)))
     peer = {RAFT: pauses[RAFT]} if given.peers else {}
-    limit = FAILOVER_RATIO_MAX * statistics.median(peer[RAFT]) if peer else None
+    table = Table(run, "Leadership", entry_bytes=Load().size, in_flight=given.writers)
     for position in Chain.POSITIONS:
-        yield median_row("kill -9 until a new leader commits, ms", f"leader at the {position}",
-                         {OURS: pauses[position]} | peer, most=limit)
+        table.add(f"Time from SIGKILL of a leader at the {position} to the next commit", "ms",
+                  {OURS: pauses[position]} | peer, at_most(FAILOVER_RATIO_MAX, of=RAFT))
 
 
 def hand_over_ms(machines: Machines, seconds: float) -> float:
@@ -68,26 +66,24 @@ def hand_over_ms(machines: Machines, seconds: float) -> float:
     return (first_commit_ns(machines) - machines.state(leader)["last_write_ns"]) / 1e6
 
 
-def hand_over_rows(given: argparse.Namespace) -> Iterator[Row]:
+def hand_over_rows(run: Run, given: argparse.Namespace) -> None:
     pauses = {}
     for product in [OURS] + [RAFT] * given.peers:
         with new_machines(product, candidates_of(product, given), given) as machines:
             lead_under_load(machines, "head", given)
             pauses[product] = [hand_over_ms(machines, given.seconds / 3) for _ in range(3 * given.rounds)]
-    title = "pause of a hand-over, ms"
-    for start, label in enumerate(("head to middle", "middle to tail", "tail to head")):
-        yield median_row(title, label, {name: each[start::3] for name, each in pauses.items()}, most=HAND_OVER_MS_MAX)
-    yield row_of(title, f"longest of {3 * given.rounds}", {name: max(each) for name, each in pauses.items()},
-                 most=HAND_OVER_MS_MAX)
+    table = Table(run, "Leadership", entry_bytes=Load().size, in_flight=given.writers)
+    table.add("Write pause of a leadership transfer", "ms", pauses, at_most(HAND_OVER_MS_MAX, in_every_round=True))
 
 
-def term_rows(given: argparse.Namespace) -> Iterator[Row]:
+def term_rows(run: Run, given: argparse.Namespace) -> None:
     with warm_clusters({OURS: candidates_of(OURS, given), PLAIN: Member(given.programs)}, Load(), given) as clusters:
         for writers in (64, 1):
             # The target is within the noise of one round, so there are more and shorter rounds.
             results = interleave(clusters, 4 * given.rounds,
                                  lambda name: measure(clusters[name], Case(Load(writers)), given.seconds / 2))
-            label, rates = f"{writers} in flight, head", samples_of(RATE, results)
-            yield median_row("entries per second in a term", label, rates)
-            yield ratio_row("entries in a term ÷ without one", label, rates, PLAIN, TERM_RATIO_MIN)
-            yield median_row("CPU time of an entry in a term, µs", label, samples_of(CPU_TIME, results))
+            table = Table(run, "Cost of a term", entry_bytes=Load().size)
+            table.add_rate(f"Entries per second in a leader's term, {writers} in flight", samples_of(RATE, results),
+                           at_least(TERM_RATIO_MIN, of=PLAIN))
+            table.add(f"CPU time per entry in a leader's term, {writers} in flight", "us",
+                      samples_of(CPU_TIME, results))

@@ -3,6 +3,7 @@ import argparse
 from pathlib import Path
 
 from .chain import BUILD
+from .rows import RAFT, RAFT_BATCHED, Run, file_system_of
 from .site import positive, positive_seconds
 
 
@@ -17,4 +18,12 @@ def add_member_options(parser: argparse.ArgumentParser) -> None:
         help="where the programs of the members are")
     add("--baseline", type=Path, metavar="DIR", help="has the bench_log_member of another build, to compare with")
     add("--keep", type=Path, metavar="DIR", help="keep the logs of each product's last cluster there")
-    add("-o", "--format", choices=["table", "json"], default="table", help="how to print")
+
+
+def new_run(benchmark: str, given: argparse.Namespace) -> Run:
+    """Records these options."""
+    run = Run(benchmark, rounds=given.rounds, seconds=given.seconds, warm_up_mib=given.warm_up_mib,
+              file_system=file_system_of(given.dir))
+    for system in (RAFT, RAFT_BATCHED) if given.peers else ():
+        run.find_version(system, "dpkg-query", "--show", "libraft-dev")
+    return run

@@ -4,14 +4,13 @@ import contextlib
 import os
 import time
 from collections import defaultdict
-from collections.abc import Iterator
 from pathlib import Path
 
 from harness import wait_until
 
 from .chain import Chain
-from .machine_report import Row, row_of
-from .machines import OURS, Load, Member, new_machines, rate
+from .machines import Load, Member, new_machines, rate
+from .rows import OURS, Run, Table, at_most
 from .site import Site
 
 ADDED_MIB_MAX = 100
@@ -41,7 +40,7 @@ def disk_mib(site: Site, name: str) -> float:
     return sum(blocks.values()) / 2048
 
 
-def snapshot_rows(given: argparse.Namespace) -> Iterator[Row]:
+def snapshot_rows(run: Run, given: argparse.Namespace) -> None:
     with new_machines(OURS, Member(given.programs, variant=f"log={given.snapshot_mib}"), given) as machines:
         head, middle, tail = machines.settle()
         machines.set_loads({head: Load(given.writers)})
@@ -67,19 +66,18 @@ def snapshot_rows(given: argparse.Namespace) -> Iterator[Row]:
 
         wait_until("the new node has loaded a snapshot and caught up", has_joined, JOIN_SECONDS_MAX)
         seen.append(machines.state(head))
+        table = Table(run, f"A node joins by a snapshot of {given.snapshot_mib:,} MiB", in_flight=given.writers)
         for label, name in (("head", head), ("middle", middle), ("new node", NEW)):
-            peak = take_peak_mib(machines.site, name)
-            yield row_of("memory added by the join, MiB", label,
-                         {"before": before[name], "peak": peak, OURS: peak - before[name]}, most=ADDED_MIB_MAX)
-        for label, figure in {"seconds until it has caught up": (seen[-1]["ns"] - seen[0]["ns"]) / 1e9,
-                              "snapshots that it has loaded": machines.state(NEW)["loaded"],
-                              "entries a second before": usual,
-                              "entries a second meanwhile": rate("writes", seen[0], seen[-1]),
-                              "longest gap meanwhile, ms": max(one["gap_ns"] for one in seen[1:]) / 1e6}.items():
-            yield row_of(f"a node joins by {given.snapshot_mib:,} MiB", label, {OURS: figure})
+            table.add(f"Memory that the join adds at the {label}", "MiB",
+                      {OURS: take_peak_mib(machines.site, name) - before[name]}, at_most(ADDED_MIB_MAX))
+        table.add("Time until the new node has caught up", "s", {OURS: (seen[-1]["ns"] - seen[0]["ns"]) / 1e9})
+        table.add("Snapshots that the new node loads", "", {OURS: machines.state(NEW)["loaded"]})
+        table.add_rate("Entries per second before the join", {OURS: usual})
+        table.add_rate("Entries per second during the join", {OURS: rate("writes", seen[0], seen[-1])})
+        table.add("Longest write pause during the join", "ms", {OURS: max(one["gap_ns"] for one in seen[1:]) / 1e6})
 
 
-def growth_rows(given: argparse.Namespace) -> Iterator[Row]:
+def growth_rows(run: Run, given: argparse.Namespace) -> None:
     gauges = {"memory": take_peak_mib, "disk": disk_mib}
     peaks: dict[tuple[str, str], list[float]] = defaultdict(lambda: [0.0] * 3)
     with new_machines(OURS, Member(given.programs), given) as machines:
@@ -92,9 +90,9 @@ def growth_rows(given: argparse.Namespace) -> Iterator[Row]:
                 for position, name in zip(Chain.POSITIONS, members):
                     peaks[kind, position][third] = max(peaks[kind, position][third], gauge(machines.site, name))
             seen.append(machines.state(members[0]))
+    table = Table(run, f"A log of {given.entries:,} entries", in_flight=given.writers)
     for (kind, position), (first, second, last) in peaks.items():
-        yield row_of(f"peak {kind} in the last third, MiB", position,
-                     {"first third": first, "second third": second, OURS: last}, most=1.1 * first + 4)
-    for label, figure in {"entries a second": rate("writes", seen[0], seen[-1]),
-                          "longest gap, ms": max(one["gap_ns"] for one in seen) / 1e6}.items():
-        yield row_of(f"{given.entries:,} entries", label, {OURS: figure})
+        table.add(f"Peak {kind} use of the {position} in the last third of the entries", "MiB",
+                  {OURS: last, "first third": first, "second third": second}, at_most(1.1 * first + 4))
+    table.add_rate("Sustained entries per second", {OURS: rate("writes", seen[0], seen[-1])})
+    table.add("Longest write pause under sustained load", "ms", {OURS: max(one["gap_ns"] for one in seen) / 1e6})

@@ -14,7 +14,7 @@ from .machines import TERMS, Load, Machines, Member, new_machines, rate
 
 FILL_BYTES = 4096  # large writes fill the first segments sooner
 WARM_UP_WRITES = 40_000  # more than `memory_bytes`, so that each append also erases
-RATE, GAP, CPU_TIME = "per second", "longest gap in a turn, ms", "CPU time, µs"
+RATE, GAP, CPU_TIME = "per second", "gap in ms", "CPU time in us"
 
 Sample = dict[str, float]
 

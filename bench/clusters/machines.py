@@ -9,10 +9,9 @@ from typing import NamedTuple
 
 from harness import wait_until
 
+from .rows import BASELINE, OURS
 from .site import ADDRESSES, HUB, Site, entering, new_site
 
-OURS, NO_DISKS, FLOOR, RAFT, RAFT_GROUPED = "ours", "without disks", "bare chain", "libraft", "libraft grouped"
-THREADS, BASELINE = "bare, threads", "baseline"
 TERMS = "terms"  # the variant in which all members are candidates, and only the leader writes
 PORT = 7946
 

@@ -1,5 +1,4 @@
 """Interleaved rounds, so that changes in the speed of the host affect all contenders alike."""
-import statistics
 from collections.abc import Callable, Iterable
 from typing import TypeVar
 
@@ -20,11 +19,3 @@ def interleave(contenders: Iterable[str], rounds: int, measure: Callable[[str], 
 
 def samples_of(figure: str, results: dict[str, list[dict[str, float]]]) -> Samples:
     return {name: [one[figure] for one in rounds] for name, rounds in results.items()}
-
-
-def medians(samples: Samples) -> dict[str, float]:
-    return {name: statistics.median(values) for name, values in samples.items()}
-
-
-def ratios(values: list[float], bases: list[float]) -> list[float]:
-    return [value / base for value, base in zip(values, bases)]

@@ -2,17 +2,18 @@
 import argparse
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 
 from harness import wait_until
 
 from . import batches, etcd, shares
 from .batches import Load
 from .chain import agent_builds
-from .machine_report import Row, row_of
 from .many_chains import ManyChains
+from .rows import Run, Table, at_most
 from .site import Site, new_site
 
+TITLE = "Pauses and idle cost of many chains"
 NODES = 6
 ETCD_LEASE_MS = 3000
 UNDISTURBED_MS = 100  # a shorter gap between two writes counts as no pause
@@ -58,23 +59,25 @@ def crash(build: str, case: str, choose: Callable[[ManyChains], str], has_etcd: 
         return pauses
 
 
-def crash_rows(given: argparse.Namespace) -> Iterator[Row]:
+def crash_rows(run: Run, given: argparse.Namespace) -> None:
     cases: dict[str, Callable[[ManyChains], str]] = {
-        "outside the root": lambda cluster: next(name for name in cluster.names if name not in cluster.root()),
+        "a node outside the root": lambda cluster: next(name for name in cluster.names if name not in cluster.root()),
         "the root's head": lambda cluster: cluster.root()[0],
         "the root's tail": lambda cluster: cluster.root()[-1]}
     builds = agent_builds(given)
     trials = {case: [{build: crash(build, case, choose, False, i, given) for build in builds}
                      for i in range(given.times)] for case, choose in cases.items()}
     if given.peers:
-        case = "with etcd"
+        case = "a node with the views in etcd"
         trials[case] = [{build: crash(build, case, lambda cluster: cluster.names[i % NODES], True, i, given)
                          for build in builds} for i in range(given.times)]
+    table = Table(run, TITLE, nodes=NODES, chains=NODES)
     for case, pauses in trials.items():
-        own, others = ({build: max(each[build][part] for each in pauses) for build in builds} for part in (0, 1))
-        yield row_of("crash: longest pause of its chains, ms", case, own,
-                     most=500 if case in cases else ETCD_LEASE_MS + 500)
-        yield row_of("crash: longest gap of other chains, ms", case, others, most=UNDISTURBED_MS)
+        own, others = ({build: [each[build][part] for each in pauses] for build in builds} for part in (0, 1))
+        table.add(f"Write pause of the affected chains after SIGKILL of {case}", "ms", own,
+                  at_most(500 if case in cases else ETCD_LEASE_MS + 500, in_every_round=True))
+        table.add(f"Write pause of the other chains after SIGKILL of {case}", "ms", others,
+                  at_most(UNDISTURBED_MS, in_every_round=True))
 
 
 def move(build: str, given: argparse.Namespace) -> tuple[float, float]:
@@ -91,11 +94,12 @@ def move(build: str, given: argparse.Namespace) -> tuple[float, float]:
         return split(gaps, [before != after for before, after in zip(epochs, cluster.epochs())])
 
 
-def move_rows(given: argparse.Namespace) -> Iterator[Row]:
+def move_rows(run: Run, given: argparse.Namespace) -> None:
     pauses = {build: move(build, given) for build in agent_builds(given)}
     moved, others = ({build: each[part] for build, each in pauses.items()} for part in (0, 1))
-    yield row_of("drain: longest pause, ms", "chains that move", moved, most=100)
-    yield row_of("drain: longest pause, ms", "other chains", others, most=UNDISTURBED_MS)
+    table = Table(run, TITLE, nodes=NODES, chains=NODES)
+    table.add("Write pause of the chains that move during a drain", "ms", moved, at_most(100))
+    table.add("Write pause of the other chains during a drain", "ms", others, at_most(UNDISTURBED_MS))
 
 
 def idle_percent(build: str, given: argparse.Namespace) -> float:
@@ -108,6 +112,6 @@ def idle_percent(build: str, given: argparse.Namespace) -> float:
     return float(100 * most / given.seconds)
 
 
-def idle_rows(given: argparse.Namespace) -> Iterator[Row]:
-    yield row_of("an idle node, % of a processor", "12 replicas and the root",
-                 {build: idle_percent(build, given) for build in agent_builds(given)}, most=1)
+def idle_rows(run: Run, given: argparse.Namespace) -> None:
+    Table(run, TITLE).add("CPU use of an idle node with replicas of 12 chains and the root", "%",
+                          {build: idle_percent(build, given) for build in agent_builds(given)}, at_most(1))

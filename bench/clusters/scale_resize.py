@@ -3,15 +3,14 @@ import argparse
 import itertools
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 
 from harness import wait_until
 
 from . import batches
 from .batches import Load, Stream
-from .machine_report import Row, row_of
-from .machines import OURS
 from .many_chains import ManyChains
+from .rows import OURS, Run, Table, at_most
 from .scale_pauses import keep_logs
 from .site import new_site
 
@@ -44,11 +43,11 @@ def steps_of(cluster: ManyChains) -> dict[str, Callable[[], object]]:
         cluster.remove_nodes(cluster.names[1:10])  # includes the majority of the root
         cluster.await_rest(3)
 
-    return {"one node, no change": lambda: time.sleep(2), "1 to 3 nodes and copies": replicate,
-            "3 to 12 nodes": grow, "12 to 3 nodes": shrink}
+    return {"one node at rest": lambda: time.sleep(2), "growing from 1 to 3 nodes and copies": replicate,
+            "growing from 3 to 12 nodes": grow, "shrinking from 12 to 3 nodes": shrink}
 
 
-def resize_rows(given: argparse.Namespace) -> Iterator[Row]:
+def resize_rows(run: Run, given: argparse.Namespace) -> None:
     """A failed call or a wrong value ends the run with an error."""
     spans: dict[str, tuple[float, float]] = {}
     with new_site(given.dir) as site:
@@ -69,10 +68,8 @@ def resize_rows(given: argparse.Namespace) -> Iterator[Row]:
             keep_logs(site, "resize", given)
         send_all([batches.reads(cluster.address(name), keys) for name in cluster.names for keys in chains])
     print(f"resize: all {sum(len(each.answered) for each in load.streams)} calls succeeded", file=sys.stderr)
-    for case, span in spans.items():
-        yield row_of("resize: longest wait of a write, ms", case, {OURS: longest_wait_ms(writes, *span)},
-                     most=WAIT_MS_MAX)
-    for case, span in spans.items():
-        yield row_of("resize: longest wait of a read, ms", case, {OURS: longest_wait_ms(reads, *span)})
+    table = Table(run, "Resizing a cluster", chains=CHAINS)
     for case, (since, until) in spans.items():
-        yield row_of("resize: duration, s", case, {OURS: until - since})
+        table.add(f"Longest write, {case}", "ms", {OURS: longest_wait_ms(writes, since, until)}, at_most(WAIT_MS_MAX))
+        table.add(f"Longest strong read, {case}", "ms", {OURS: longest_wait_ms(reads, since, until)})
+        table.add(f"Duration, {case}", "s", {OURS: until - since})

@@ -5,27 +5,35 @@ import itertools
 import statistics
 import sys
 import time
-from collections.abc import Iterator
+from typing import NamedTuple
 
 from harness import wait_until
 
 from . import shares
-from .batches import BATCHES, DEPTH, Load, Stream
+from .batches import BATCHES, DEPTH, VALUE, Load, Stream
 from .chain import agent_builds
-from .machine_report import Row, median_row, ratio_row, row_of
 from .many_chains import ManyChains
 from .redis_cluster import RedisCluster
-from .rounds import interleave, medians, samples_of
+from .rounds import interleave
+from .rows import REDIS_PEER, Run, Table, at_least, at_most
 from .site import new_site
 
-PEER = "Redis Cluster"
-WRITES_TO_PEER_MIN = 0.8
-KINDS = ("writes", "reads")
-SHARES, LOAD = "% of their shares that the nodes used", "% of a processor that the load used"
-FULLEST = "% of the data at the fullest node"
+WRITES, READS = "Durable writes", "Reads"
+WRITES_TO_PEER_MIN, LINEAR_PERCENT_MIN, FULLEST_PERCENT_MAX = 0.8, 80, 30
+GENERATOR_CPU_MAX = 0.9  # above this share of a CPU, the load generator is the limit
 
 
-def measure(kind: str, streams: list[Stream], pids: list[list[int]], given: argparse.Namespace) -> dict[str, float]:
+class Speed(NamedTuple):
+    rate: float
+    generator_cpu: float
+
+
+class Turn(NamedTuple):
+    speeds: dict[str, Speed]  # of WRITES and READS
+    fullest_percent: float
+
+
+def measure(kind: str, streams: list[Stream], pids: list[list[int]], given: argparse.Namespace) -> Speed:
     """The rate is the median of the seconds."""
     everyone = [pid for node in pids for pid in node]
     with Load(streams) as load:
@@ -35,36 +43,44 @@ def measure(kind: str, streams: list[Stream], pids: list[list[int]], given: argp
         used, own = shares.processor_seconds(everyone) - used, time.process_time() - own
         length = time.monotonic() - began
     rate = statistics.median(load.operations(began + i, began + i + 1) for i in range(given.seconds))
-    return {kind: rate, kind + SHARES: 100 * used / length / (len(pids) * given.share / 100),
-            kind + LOAD: 100 * own / length}
+    quota = length * len(pids) * given.share / 100
+    print(f"  {kind}: {rate:,.0f} per second; the nodes used {used / quota:.0%} of their CPU quota", file=sys.stderr)
+    return Speed(rate, own / length)
 
 
-def trial(product: str, nodes: int, given: argparse.Namespace) -> dict[str, float]:
+def trial(product: str, nodes: int, given: argparse.Namespace) -> Turn:
+    print(f"{product}, {nodes} nodes", file=sys.stderr)
     with new_site(given.dir) as site:
-        cluster: ManyChains | RedisCluster = (RedisCluster(site, given.redis, nodes) if product == PEER
+        cluster: ManyChains | RedisCluster = (RedisCluster(site, given.redis, nodes) if product == REDIS_PEER
                                               else ManyChains(site, agent_builds(given)[product], nodes, nodes))
         with shares.limited(cluster.pids(), given.share):
-            figures = measure("writes", cluster.writes(), cluster.pids(), given)
-            figures |= measure("reads", cluster.reads(), cluster.pids(), given)
-        print(f"{product}, {nodes} nodes: " + ", ".join(f"{figures[kind]:,.0f} {kind}/s" for kind in KINDS),
-              file=sys.stderr)
-        return figures | {FULLEST: 100 * max(cluster.objects()) / (nodes * BATCHES * DEPTH)}
+            speeds = {WRITES: measure(WRITES, cluster.writes(), cluster.pids(), given),
+                      READS: measure(READS, cluster.reads(), cluster.pids(), given)}
+        return Turn(speeds, 100 * max(cluster.objects()) / (nodes * BATCHES * DEPTH))
 
 
-def speed_rows(given: argparse.Namespace) -> Iterator[Row]:
-    products, least = [*agent_builds(given), *([PEER] if given.peers else [])], given.nodes[0]
+def speed_rows(run: Run, given: argparse.Namespace) -> None:
+    products, least = list(agent_builds(given)), given.nodes[0]
+    if given.peers:
+        products.append(REDIS_PEER)
+        run.find_version(REDIS_PEER, given.redis, "--version")
     trials = {nodes: interleave(products, given.rounds, functools.partial(trial, nodes=nodes, given=given))
               for nodes in given.nodes}
-    for kind, nodes in itertools.product(KINDS, given.nodes):
-        rates, case = samples_of(kind, trials[nodes]), f"{nodes} nodes"
-        yield median_row(f"{kind} per second", case, rates)
-        if given.peers:
-            yield ratio_row(f"{kind} ÷ {PEER}", case, rates, PEER, WRITES_TO_PEER_MIN if kind == "writes" else None)
-        if nodes > least:
-            linear = {name: rate * nodes / least for name, rate in medians(samples_of(kind, trials[least])).items()}
-            yield row_of(f"{kind}, % of linear from {least} nodes", case,
-                         {name: 100 * rate / linear[name] for name, rate in medians(rates).items()}, 80)
-    for nodes, results in trials.items():
-        yield median_row(FULLEST, f"{nodes} nodes", samples_of(FULLEST, results), most=30 if nodes >= 12 else None)
-    for title, kind, nodes in itertools.product((SHARES, LOAD), KINDS, given.nodes):
-        yield median_row(title, f"{kind}, {nodes} nodes", samples_of(kind + title, trials[nodes]))
+
+    def rate_per_node(kind: str, nodes: int, product: str) -> float:
+        return statistics.median(turn.speeds[kind].rate for turn in trials[nodes][product]) / nodes
+
+    table = Table(run, "Many chains", cpu_percent_per_node=given.share, pipeline_depth=DEPTH, value_bytes=len(VALUE))
+    for kind, nodes, product in itertools.product((WRITES, READS), given.nodes, products):
+        for rate, cpu in (turn.speeds[kind] for turn in trials[nodes][product]):
+            table.add_rate(f"{kind} per second, {nodes} nodes", {product: rate},
+                           *([at_least(WRITES_TO_PEER_MIN, of=REDIS_PEER)] if kind == WRITES else []),
+                           generator_cpu=cpu, generator_limited=cpu > GENERATOR_CPU_MAX)
+    for kind, nodes in itertools.product((WRITES, READS), given.nodes[1:]):
+        table.add(f"{kind} per node with {nodes} nodes, relative to {least} nodes", "%",
+                  {name: 100 * rate_per_node(kind, nodes, name) / rate_per_node(kind, least, name)
+                   for name in products}, at_least(LINEAR_PERCENT_MIN), better="higher")
+    for nodes, turns in trials.items():
+        table.add(f"Share of the objects at the fullest of {nodes} nodes", "%",
+                  {name: [turn.fullest_percent for turn in turns[name]] for name in products},
+                  *([at_most(FULLEST_PERCENT_MAX)] if nodes >= 12 else []))

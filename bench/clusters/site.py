@@ -3,7 +3,6 @@ import argparse
 import contextlib
 import ctypes
 import os
-import platform
 import shutil
 import sys
 import tempfile
@@ -41,21 +40,23 @@ def some_of(known: list[str], text: str) -> list[str]:
     return [name for name in known if name in text.split(",")]
 
 
-def run_facts() -> dict[str, object]:
-    machine = {"architecture": platform.machine(), "kernel": platform.release(), "processors": os.cpu_count()}
-    return {"commit": os.getenv("ARTILLERY_COMMIT"), "machine": machine}
-
-
-def run_program(main: Callable[[], bool]) -> None:
-    """Calls `main` with the right to create namespaces. Exits with 0 if it returns true."""
+def run_program(main: Callable[[], None]) -> None:
+    """Calls `main` with the right to create namespaces. Exits with code 1 if it fails."""
     try:
         if os.geteuid() != 0 and "--help" not in sys.argv:
             os.execvp("unshare", ["unshare", "--map-root-user", *sys.argv])
-        sys.exit(0 if main() else 1)
+        main()
     except (RuntimeError, OSError) as error:
         sys.exit(f"{sys.argv[0]}: {error}")
     except KeyboardInterrupt:
         sys.exit("interrupted")
+
+
+def unshare(namespaces: int = 0) -> None:
+    """Moves this process into new namespaces. These always include one for mounts, which others do not see."""
+    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS | namespaces) != 0:
+        raise RuntimeError(f"cannot create namespaces: {os.strerror(ctypes.get_errno())}")
+    run("mount", "--make-rprivate", "/")
 
 
 def entering(name: str) -> list[Word]:
@@ -109,9 +110,7 @@ class Site(Processes):
 @contextlib.contextmanager
 def new_site(directory: str) -> Iterator[Site]:
     """Moves this process into a new network with only these machines. Other open sites keep running."""
-    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS | CLONE_NEWNET) != 0:
-        raise RuntimeError(f"cannot create namespaces: {os.strerror(ctypes.get_errno())}")
-    run("mount", "--make-rprivate", "/")
+    unshare(CLONE_NEWNET)
     run("mount", "-n", "-t", "tmpfs", "none", "/run")
     # Without an address of its own, a bridge takes that of a port, and changes it when that port is cut.
     run("ip", "-batch", "-", input="link set lo up\nlink add hub address 02:00:00:00:00:01 up type bridge\n"

@@ -75,9 +75,6 @@ class RedisPort:
         check(link.recv(11, socket.MSG_WAITALL) == b"$5\r\nvalue\r\n", "a read does not return the value")
 
 
-PORTS = [ReplicaPort, RedisPort]
-
-
 @contextlib.contextmanager
 def serving(program, threads, kind):
     """Yields an agent with the objects `k` and `large`, and its port of this kind."""
