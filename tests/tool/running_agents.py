@@ -366,7 +366,8 @@ class Scripts(WithAgents):
         self.assertEqual(agent.wait(), 0)
 
     def test_each_documented_event_is_a_filter(self):
-        rows = re.findall(r"(?m)^\| `(\w+)` \| (`.*?) \|", (SOURCE / "docs/reference/command.md").read_text().split("### Events")[1])
+        page = (SOURCE / "docs/reference/control-protocol.md").read_text()
+        rows = re.findall(r"(?m)^\| `(\w+)` \| (`.*?) \|", page.split("## Events")[1])
         names = {kind for kind, _ in rows} | {name for _, cell in rows for name in re.findall(r"`(\w+)`", cell)}
         self.assertIn("disk_full", names)
         PipedAgent(self, "a", "--on-event", ",".join(names) + "=true")

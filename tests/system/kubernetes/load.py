@@ -17,7 +17,7 @@ BALLAST_COUNT, BALLAST_SIZE = 120, 30_000
 
 @contextlib.contextmanager
 def connected(pod):
-    """Yields a function that sends a request of the control protocol (docs/reference/command.md)."""
+    """Yields a function that sends a request of the control protocol (docs/reference/control-protocol.md)."""
     with socket.socket(socket.AF_UNIX) as link, link.makefile("rwb") as stream:
         link.settimeout(TIMEOUT_MS / 1000 + 10)
         link.connect(str(pod.volumes["run"] / "agent.sock"))
