@@ -8,6 +8,8 @@ endif()
 
 set(run /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/run.py")
 add_test(NAME "docs: the blocks of the guides are marked, and their excerpts match" COMMAND ${run})
+add_test(NAME "docs: the flags and settings that the manual names exist"
+  COMMAND /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/names_test.py")
 set(site "docs: the site builds without warnings, and all its links work")
 add_test(NAME "${site}" COMMAND /usr/bin/python3 "${PROJECT_SOURCE_DIR}/tools/site/build.py" "${CMAKE_CURRENT_BINARY_DIR}/site")
 set(planted "docs: a public name without a comment is reported")
