@@ -70,6 +70,7 @@ nav:
       - reference/command.md
       - reference/agent.md
       - reference/configuration.md
+      - reference/control-protocol.md
       - reference/redis.md
       - reference/backups.md
       - reference/recovery.md
