@@ -166,8 +166,10 @@ def every_feature_works(cluster, artillery):
                  "state put k v", "state list", "owners k",
                  "txn --put m 1 --expires 1s", "del l", "put big --file large", "get big --output copy-of-large",
                  "lock nightly -- true", "can-stop --wait --timeout 30s", "backup backup", "send b topic hello",
-                 "event deploy v1", "bench --duration 100ms --objects 10 --clients 1 --key old.key"):
+                 "event deploy v1"):
         do.run(line)
+    pathlib.Path("run.json").write_text(do.run("bench --duration 100ms --objects 10 --clients 1 --key old.key -o json"))
+    do.run("bench report run.json --html report.html", False)
     wait_until("the programs of an event script succeed", lambda: os.path.exists("ran"))
     do.beside("changes k", lambda: do.run("put k w"))
     do.beside("monitor --log-level debug", lambda: do.run("status"))

@@ -81,6 +81,9 @@ offers links !--once -- discover --provider ''
 offers put del write get list watch maps !cas -- state ''
 offers --member -- state get --m
 offers --watch --weight-tag -- owners --w
+offers report -- bench re
+offers --depth --duration -- bench --clients 4 --d
+offers --html -- bench report --ht
 offers check -- config ''
 offers debug info warning error -- monitor --log-level ''
 offers --yes --force -- chain repair --

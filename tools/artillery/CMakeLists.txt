@@ -18,6 +18,7 @@ add_library(artillery_command STATIC
   commands/backup_restore.cpp
   commands/chain_restore.cpp
   commands/bench.cpp
+  commands/bench_report.cpp
   commands/can_stop.cpp
   commands/chain.cpp
   commands/chain_rebuild.cpp
@@ -145,6 +146,7 @@ if(EXISTS "${PROJECT_SOURCE_DIR}/.git/logs/HEAD")
 endif()
 set_source_files_properties(output/version_line.cpp
   PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON COMPILE_DEFINITIONS "ARTILLERY_COMMIT=\"${commit}\"")
+target_link_libraries(artillery_command PRIVATE artillery_report)
 # Always a unity build, since headers of the same few libraries take most of the compile time.
 set_target_properties(artillery_command PROPERTIES UNITY_BUILD ON CXX_EXTENSIONS OFF)
 if(NOT CMAKE_UNITY_BUILD_BATCH_SIZE STREQUAL "0")

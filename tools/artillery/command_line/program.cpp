@@ -61,7 +61,7 @@ std::string explain(const CLI::App& app, const CLI::ParseError& error) {
     if (const auto repeated = text.find(wording); repeated != std::string::npos)
       text = text.substr(0, repeated) + " can be given only once";
   }
-  if (!commands.empty() && at.get_subcommands().empty()) {
+  if (at.get_require_subcommand_min() > 0 && at.get_subcommands().empty()) {
     const auto unknown = at.remaining();
     if (!unknown.empty()) text = "there is no command '" + prefix + unknown.front() + "'";
     text += "; the commands are:";

@@ -58,6 +58,9 @@ namespace tool {
 ARTILLERY_FOR_EACH_COMMAND(ARTILLERY_DECLARE_COMMAND)
 #undef ARTILLERY_DECLARE_COMMAND
 
+/// Adds `report` to the command `bench`.
+void add_bench_report_command(CLI::App& bench, std::optional<command>& chosen);
+
 inline constexpr const char* program_summary = "runs an agent, and sends commands to a running agent";
 
 /// Defines all commands. Parsing the command line sets `chosen`, which must outlive the result.

@@ -118,7 +118,7 @@ _artillery() {
   if ((COMP_CWORD > 1)); then command=${COMP_WORDS[1]}; fi
   case $command in
     )" + groups_of(program) +
-         R"() if ((COMP_CWORD > 2)); then command+=" ${COMP_WORDS[2]}"; fi ;;
+         R"() if ((COMP_CWORD > 2)) && [[ ${COMP_WORDS[2]} != -* ]]; then command+=" ${COMP_WORDS[2]}"; fi ;;
   esac
   case "$command $previous" in
 )" + values +
@@ -147,7 +147,7 @@ local -a commands
 if ((CURRENT > 2)); then command=$words[2] depth=2; fi
 case $command in
   )" + groups_of(program) +
-                     R"() if ((CURRENT > 3)); then command+=" $words[3]" depth=3; fi ;;
+                     R"() if ((CURRENT > 3)) && [[ $words[3] != -* ]]; then command+=" $words[3]" depth=3; fi ;;
 esac
 # _arguments expects the command as the first word.
 shift $((depth - 1)) words
@@ -157,8 +157,9 @@ case $command in
   visit_commands(program, "", [&](const std::string& command, const CLI::App& app) {
     text += "  " + in_quotes(command) + ")\n";
     const auto commands = commands_of(app);
-    if (commands.empty()) {
+    if (app.get_require_subcommand_min() == 0) {
       text += "    _arguments";
+      if (!commands.empty()) text += ' ' + in_quotes("1::command:(" + joined(command_names(app)) + ')');
       for (const CLI::Option* option : options_of(app)) {
         for (const std::string& name : names_of(*option)) text += " \\\n      " + zsh_option(*option, name);
       }

@@ -1,0 +1,116 @@
+"""Generates Markdown with results_tool, and runs `./dev bench` in a small repository with a mock benchmark."""
+import json
+import shutil
+import sys
+import unittest
+from pathlib import Path
+
+from result_files import PROGRAM, ROOT, InScratchFolder, rounds, save
+
+END = "<!-- end of results -->"
+BENCHMARK = f"""#!{sys.executable} -B
+import os, sys
+sys.path.append({str(ROOT / "tools")!r})
+from results import Run
+with Run("mock") as run:
+    run.add("Writes", sys.argv[1], "artillery", [4, 6], "ops/s", "higher", targets=[dict(at_least=9)])
+    if os.path.exists("build/break-" + sys.argv[1]):
+        raise RuntimeError("broken")
+"""
+# Stands in for ./dev, and installs and builds nothing.
+DEV = """set -euo pipefail
+say() { echo "$*" >&2; }
+fail() { say "$*"; exit 1; }
+source "$0/tools/dev/bench.sh"
+source "$0/tools/dev/publish.sh"
+build() { :; }
+build_benchmarks() { :; }
+results_tool=$1
+command_bench "${@:2}"
+"""
+
+
+class Tables(InScratchFolder):
+    def generate(self, marker: str, code: int = 0) -> str:
+        Path("page.md").write_text(f"Before\n<!-- results: {marker}\n-->\nold\n{END}\nAfter\n")
+        return self.output(PROGRAM, "write", ".", "page.md", code=code) + Path("page.md").read_text("utf-8")
+
+    def test_tables_have_no_targets_and_are_checked(self) -> None:
+        save("a.json", rounds("artillery", 3000, targets=[{"at_least": 7}]) + rounds("etcd", 1000, guarantees="fsync"))
+        self.assertEqual(self.generate("tables\nWrites"), "Before\n<!-- results: tables\nWrites\n-->\n\n"
+                         "| Writes | artillery | etcd |\n|---|--:|--:|\n"
+                         f"| Puts | 3,000 ops/s | 1,000 ops/s (3.00×) |\n\n- etcd: fsync\n\n{END}\nAfter\n")
+        self.output(PROGRAM, "check", ".", "page.md")
+        save("a.json", rounds("artillery", 1))
+        self.assertIn("page.md does not match", self.output(PROGRAM, "check", ".", "page.md", code=1))
+
+    def test_behind_names_the_best_peer_in_either_direction(self) -> None:
+        save("a.json", [row for better in ("higher", "lower")
+                        for system, value in [("artillery", 4), ("a", 2), ("b", 5), ("c", 8), ("echo", 99)]
+                        for row in rounds(system, value, measure=better, better=better, unit="", is_floor=value == 99)]
+             + rounds("artillery", 2) + rounds("a", 1))
+        self.assertIn("--:|\n| higher | 4 | c: 8 (0.50×) |\n| lower | 4 | a: 2 (2.00×) |\n\n",
+                      self.generate("behind\n* | * | no floors"))
+
+    def test_names_stay_text(self) -> None:
+        save("a.json", rounds("artillery", 1, measure=f"a|*b*\n{END}"))
+        self.assertIn("| a&#124;&#42;b&#42;&#92;x0a&#60;!--", self.generate("figures\n*"))
+        self.output(PROGRAM, "check", ".", "page.md")
+
+    def test_a_wrong_marker_changes_nothing(self) -> None:
+        save("a.json", rounds("artillery", 1))
+        for marker, message in [("tables\nWrites\nReads", "no row matches 'Reads"), ("plots", "unknown kind"),
+                                ("figures\n* | * | artillery | etcd", "no row matches '* | * | etcd'"),
+                                ("percentiles\n*", "the marker selects nothing"),
+                                ("run -->\n<!-- results: run", f"{END} is missing")]:
+            text = self.generate(marker, code=1)
+            self.assertIn(f"page.md:2: {message}", text)
+            self.assertIn("\nold\n", text)
+
+    def test_only_one_plain_run_is_published(self) -> None:
+        save("a.json", rounds("artillery", 1))
+        for context, message in [({"commit": "ff"}, "commits 1234abcd and ff"), ({"commit": "f-dirty"}, "committed"),
+                                 ({"optimization": "-O2 -flto"}, "not plain -O2"),
+                                 ({"machine": "other"}, "different machines"), ({"error_message": "x"}, "incomplete")]:
+            save("b.json", rounds("etcd", 1), **context)
+            self.assertIn(message, self.generate("run", code=1))
+
+
+@unittest.skipUnless(shutil.which("git"), "there is no git")
+class DevBench(InScratchFolder):
+    def setUp(self) -> None:
+        super().setUp()
+        for name, content in {
+                ".gitignore": "build\n", "README.md": "", "bench/RESULTS.md": f"<!-- results: tables\n*\n-->{END}",
+                "bench/mock.py": BENCHMARK, "bench/published/run.txt": "# comment\n\none mock A\ntwo mock B\n",
+                "build/release/CMakeCache.txt": "CMAKE_CXX_COMPILER:STRING=git\nCMAKE_CXX_FLAGS:STRING=\n"
+                                                "CMAKE_CXX_FLAGS_RELWITHDEBINFO:STRING=-O2 -g1 -DNDEBUG\n"}.items():
+            Path(name).parent.mkdir(parents=True, exist_ok=True)
+            Path(name).write_text(content)
+        Path("bench/mock.py").chmod(0o755)
+        for words in ("init", "add .", "-c user.name=test -c user.email=test@localhost commit -m start"):
+            self.output("env", "GIT_CONFIG_GLOBAL=/dev/null", "git", "-c", "maintenance.auto=false", *words.split())
+
+    def bench(self, *words: str, code: int = 0) -> str:
+        return self.output("bash", "-c", DEV, str(ROOT), PROGRAM, *words, code=code)
+
+    def test_a_run_is_saved_and_judged(self) -> None:
+        self.assertIn("MISSED (5 ops/s)", self.bench("mock", "--", "A", code=1))
+        saved = json.loads(Path("build/results/mock.json").read_bytes())
+        self.assertEqual(saved["context"]["commit"], self.output("git", "rev-parse", "--short=8", "HEAD").strip())
+        self.assertEqual(saved["benchmarks"][0]["real_time"], 250e6)
+
+    def test_the_published_run_continues_after_a_failure_and_resumes(self) -> None:
+        Path("build/break-A").touch()
+        self.assertIn("these failed: one.", self.bench("--publish", code=1))
+        self.assertFalse(list(Path("bench/published").glob("*.json")))
+        Path("build/break-A").rename("build/break-B")
+        self.assertRegex(self.bench("--publish"), r"two +\d+ s  kept")
+        self.assertIn("| A | 5 ops/s |\n| B | 5 ops/s |", Path("bench/RESULTS.md").read_text())
+
+    def test_a_dirty_tree_is_refused(self) -> None:
+        Path("new.cpp").touch()
+        self.assertIn("must belong to a commit", self.bench("--publish", code=1))
+
+
+unittest.main()

@@ -1,0 +1,124 @@
+#include "results/publish/markers.hpp"
+
+#include <fnmatch.h>
+
+#include <algorithm>
+#include <sstream>
+#include <stdexcept>
+#include <string_view>
+
+#include "results/publish/markdown.hpp"
+
+namespace results {
+namespace {
+
+constexpr std::string_view marker_start = "<!-- results:";
+constexpr std::string_view marker_end = "<!-- end of results -->";
+
+void require_one_plain_run(const std::vector<result_file>& files) {
+  const auto refuse = [](const std::string& why) { throw std::runtime_error{why + ": run ./dev bench --publish"}; };
+  if (files.empty()) refuse("there are no published result files");
+  const run_context& first = files.front().content.context;
+  for (const auto& [name, content] : files) {
+    const run_context& context = content.context;
+    const std::string both = files.front().name + " and " + name;
+    if (!context.error.empty()) refuse(name + " is incomplete (" + context.error + ')');
+    if (context.commit.empty() || context.commit.ends_with("-dirty")) refuse(name + " is not from a committed tree");
+    if (context.optimization != "-O2") refuse(name + " was built with '" + context.optimization + "', not plain -O2");
+    if (context.commit != first.commit)
+      refuse(both + " are from the commits " + first.commit + " and " + context.commit);
+    if (context.machine != first.machine || context.compiler != first.compiler)
+      refuse(both + " are from different machines or compilers");
+  }
+}
+
+/// Returns the parts that are not blank, without the spaces around them.
+std::vector<std::string> split_trimmed(const std::string& text, char separator) {
+  std::vector<std::string> parts;
+  std::istringstream stream{text};
+  for (std::string part; std::getline(stream >> std::ws, part, separator);)
+    parts.push_back(part.substr(0, part.find_last_not_of(" \r") + 1));
+  return parts;
+}
+
+bool matches(const std::string& pattern, const std::string& name) {
+  return ::fnmatch(pattern.c_str(), name.c_str(), 0) == 0;
+}
+
+/// Returns the systems of `measure` that match a pattern, and removes the patterns that match from `unused`.
+comparison with_systems(const comparison& measure, const std::vector<std::string>& patterns,
+                        std::vector<std::string>& unused) {
+  comparison kept;
+  for (const series& one : measure.systems) {
+    const auto selects = [&](const std::string& pattern) {
+      return pattern == "no floors" ? !one.facts().is_floor : matches(pattern, one.facts().system);
+    };
+    if (std::any_of(patterns.begin(), patterns.end(), selects)) kept.systems.push_back(one);
+    std::erase_if(unused, selects);
+  }
+  return kept;
+}
+
+/// Adds what "GROUP | MEASURE | SYSTEM | SYSTEM…" selects from `all`.
+void add_selected(std::vector<group>& to, const std::vector<group>& all, const std::string& selector) {
+  std::vector<std::string> patterns = split_trimmed(selector, '|');
+  if (patterns.size() < 3) patterns.resize(3, "*");
+  const std::vector<std::string> systems{patterns.begin() + 2, patterns.end()};
+  std::vector<std::string> unused = systems;
+  for (const group& table : all) {
+    for (const comparison& measure : table.measures) {
+      if (!matches(patterns[0], table.name) || !matches(patterns[1], measure.title())) continue;
+      const comparison kept = with_systems(measure, systems, unused);
+      if (kept.systems.empty()) continue;
+      if (to.empty() || to.back().name != table.name) to.push_back({table.name});
+      to.back().measures.push_back(kept);
+    }
+  }
+  if (!unused.empty())
+    throw std::runtime_error{"no row matches '" + patterns[0] + " | " + patterns[1] + " | " + unused.front() + "'"};
+}
+
+/// `marker` has the kind in its first line, and a selector in each further line.
+std::string generate(const std::string& marker, const run_context& context, const std::vector<group>& all) {
+  const std::vector<std::string> lines = split_trimmed(marker, '\n');
+  const std::string kind = lines.empty() ? "" : lines.front();
+  std::vector<group> selected;
+  for (std::size_t i = 1; i < lines.size(); ++i) add_selected(selected, all, lines[i]);
+  if (kind == "run") return markdown_run(context);
+  if (kind == "tables") return markdown_tables(selected);
+  if (kind == "figures") return markdown_figures(selected);
+  if (kind == "behind") return selected.empty() ? "" : markdown_behind(selected);
+  if (kind == "percentiles") return markdown_percentiles(selected);
+  throw std::runtime_error{"unknown kind '" + kind + "': expected run, tables, figures, behind or percentiles"};
+}
+
+}  // namespace
+
+std::string fill_markers(const std::string& name, const std::string& document, const std::vector<result_file>& files) {
+  require_one_plain_run(files);
+  const compared_files compared = compare(files);
+  std::string filled;
+  std::string errors;
+  std::size_t copied = 0;
+  for (std::size_t at = document.find(marker_start); at != std::string::npos;
+       at = document.find(marker_start, at + 1)) {
+    const std::size_t from = at + marker_start.size();
+    const std::size_t close = document.find("-->", from);
+    const std::size_t end = document.find(marker_end, close);
+    try {
+      if (end >= document.find(marker_start, from)) throw std::runtime_error{std::string{marker_end} + " is missing"};
+      const std::string text =
+          generate(document.substr(from, close - from), files.front().content.context, compared.groups);
+      if (text.empty()) throw std::runtime_error{"the marker selects nothing to show"};
+      filled += document.substr(copied, close - copied) + "-->\n\n" + text + '\n';
+      copied = end;
+    } catch (const std::runtime_error& wrong) {
+      const auto line = 1 + std::count(document.data(), document.data() + at, '\n');
+      errors += (errors.empty() ? "" : "\n") + name + ':' + std::to_string(line) + ": " + wrong.what();
+    }
+  }
+  if (!errors.empty()) throw std::runtime_error{errors};
+  return filled + document.substr(copied);
+}
+
+}  // namespace results
