@@ -19,6 +19,7 @@ markdown_extensions:
 nav:
   - Start:
       - Overview: index.md
+      - start/install.md
       - start/three-machines.md
       - start/embed-a-node.md
       - start/one-to-many.md
@@ -26,6 +27,7 @@ nav:
   - Concepts:
       - concepts/overview.md
       - concepts/guarantees.md
+      - concepts/leases.md
   - Embedding:
       - embedding/operate-an-embedded-node.md
       - embedding/locks.md
@@ -55,6 +57,7 @@ nav:
       - C++ and C API: api/index.html
       - reference/building.md
       - reference/node.md
+      - reference/resources.md
       - reference/data-model.md
       - reference/replication.md
       - reference/stores.md
