@@ -180,7 +180,8 @@ TEST_CASE("a snapshot's folder passes through a backup, and on to another node",
   replicated_log restored{*one.of.start("new", 2).node, later[0]};
   replicated_log other{*one.of.start("other", 2).node, later[1]};
   for (replicated_log* each : {&restored, &other}) each->async_run([](std::error_code) {});
-  REQUIRE(one.of.all.until([&] { return other.status().applied == first.last_applied(); }));
+  for (replicated_log* each : {&restored, &other})
+    REQUIRE(one.of.all.until([&] { return each->status().applied == first.last_applied(); }));
   for (folder_text_machine& each : later) CHECK((each.table == first.table));
 }
 

@@ -103,7 +103,7 @@ TEST_CASE("a follower gets a snapshot, survives a failover and a restart, and ca
   CHECK(follower.wait_applied(index).result() == index);
   CHECK(follower.machine.text() == before + "fb");
   CHECK(nodes.of.all.until([&] { return follower.log->status().others.size() == 2; }));
-  CHECK(nodes.at("b").log->status().others.size() == 1);
+  CHECK(nodes.of.all.until([&] { return nodes.at("b").log->status().others.size() == 1; }));
   nodes.kill("f");
   CHECK(std::filesystem::exists(nodes.of.folder("f") + "/chain/machine/snapshot"));
   CHECK(nodes.start("f", 0).text() == before + "fb");
@@ -150,8 +150,10 @@ TEST_CASE("a log continues in a chain that its node has forced", "[node][log]") 
   nodes.kill("b");
   nodes.kill("c");
   node& survivor = nodes.node_of("a");
-  const auto is_alive = [](const membership::member& each) { return each.state == membership::member_state::alive; };
-  REQUIRE(nodes.of.all.until([&] { return std::ranges::count_if(survivor.members(), is_alive) == 2; }));
+  const auto is_current = [](const membership::member& each) {
+    return (each.state == membership::member_state::alive) == (each.name == "a" || each.name == "f");
+  };
+  REQUIRE(nodes.of.all.until([&] { return std::ranges::all_of(survivor.members(), is_current); }));
   const log_answer<forced_chain> forced{nodes.of.all.context};
   survivor.async_force_chain(forced);
   forced.result();
