@@ -53,10 +53,10 @@ class Redis:
         for member in self.members:
             member.directory.mkdir(exist_ok=True)
             member.launch()
-            member.wait_until(f"{member.name} answers", lambda: member.ask("PING"))
+            member.wait_until(f"{member.name} answers", lambda: bool(member.ask("PING")))
         count = len(self.replicas)
         self.primary.wait_until("the replicas acknowledge writes",
-                                lambda: self.primary.ask("SET probe 1", "DEL probe", f"WAIT {count} 100") == count)
+                                lambda: int(self.primary.ask("SET probe 1", "DEL probe", f"WAIT {count} 100")) == count)
         idle = {"aof_rewrite_in_progress:0", "aof_rewrite_scheduled:0"}
         for replica in self.replicas:
             replica.wait_until(f"{replica.name} is idle", lambda: idle <= set(replica.ask("INFO persistence").split()))
