@@ -16,6 +16,7 @@ set(sources
   membership_core.cpp
   membership_message.cpp
   node_id_file.cpp
+  peer_replies.cpp
   redis_request.cpp
   register_core.cpp
   register_message.cpp
@@ -29,6 +30,8 @@ set(sources
   "${PROJECT_SOURCE_DIR}/src/admin/http/syntax.cpp"
   "${PROJECT_SOURCE_DIR}/src/admin/text/notation.cpp"
   "${PROJECT_SOURCE_DIR}/src/sim/protocols/simulated_disk.cpp"
+  "${PROJECT_SOURCE_DIR}/tools/artillery/bench/peers/protobuf.cpp"
+  "${PROJECT_SOURCE_DIR}/tools/artillery/bench/peers/resp_parser.cpp"
   "${PROJECT_SOURCE_DIR}/tools/artillery/redis/request_reader.cpp")
 
 # In the preset fuzz, libFuzzer makes the inputs (./dev fuzz). In all others, a test repeats the stored ones.

@@ -50,6 +50,7 @@ constexpr std::array every_target{
     &etcd_answer,
 #endif
     &frame_decoder,
+    &grpc_response,
 #ifdef FUZZ_JSON
     &history_file,
 #endif
@@ -66,6 +67,7 @@ constexpr std::array every_target{
     &membership_datagram,
     &membership_frame,
     &node_id_file,
+    &redis_reply,
     &redis_request,
     &register_core,
     &register_message,

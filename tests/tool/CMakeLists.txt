@@ -114,3 +114,5 @@ foreach(subject IN ITEMS bash zsh fish manual)
     COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/pages.sh" "${subject}" "${PROJECT_BINARY_DIR}/tools/artillery")
   set_tests_properties("tool: pages for ${subject}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 60 LABELS "tool;system")
 endforeach()
+
+add_subdirectory(peers)
