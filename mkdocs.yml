@@ -47,6 +47,7 @@ nav:
       - operating/monitoring.md
       - operating/troubleshooting.md
       - operating/tuning.md
+      - operating/compare.md
       - operating/many-chains.md
       - operating/upgrade.md
       - operating/replace-a-machine.md
