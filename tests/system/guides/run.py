@@ -132,6 +132,8 @@ def check_machine(arguments):
         skip("has not built the example lmdb_engine, which needs liblmdb-dev")
     if "operate-an-embedded-node" in arguments.guides and not os.path.exists(f"{arguments.examples}/example_sqlite"):
         skip("has not built the example sqlite, which needs libsqlite3-dev")
+    if "compare" in arguments.guides and not (pages.ROOT / "build/storage-peers/usr/bin/etcd").exists():
+        skip("has no Redis and etcd in build/storage-peers")
     for program in programs:
         if not shutil.which(program):
             skip(f"has no {program}")
