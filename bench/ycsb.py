@@ -21,7 +21,8 @@ from harness import Failure, Json, Processes, Word, check
 from results import Run
 
 ROOT = Path(__file__).resolve().parents[1]
-TARGETS = [{"at_least": 3, "of": "etcd"}, {"at_least": 0.85, "of": "Valkey"}]
+VALKEY_PATHS = ["valkey-server", f"{ROOT}/build/valkey/bin/valkey-server", str(Path(ETCD).with_name("redis-server"))]
+TARGETS = [{"at_least": 3, "of": "etcd"}, {"at_least": 0.85, "of": "Valkey"}, {"at_least": 0.85, "of": "Redis"}]
 RATES = [1000 * each for each in (2, 5, 10, 20, 30, 40, 60, 80, 120, 160, 240, 320, 480, 640, 960)]
 
 
@@ -52,8 +53,8 @@ def arguments() -> argparse.Namespace:
     add("--no-curve", action="store_true", help="skip the sweep over rates, which uses the first workload and shape")
     add("--dir", default=ROOT / "build", help="where all servers keep their data")
     add("--artillery", type=executable, default=ARTILLERY, help="path of the agent and load generator")
-    add("--valkey", default=shutil.which("valkey-server") or ROOT / "build/valkey/bin/valkey-server", help="its path")
-    add("--etcd", default=shutil.which("etcd") or ETCD, help="its path")
+    add("--valkey", default=next(filter(shutil.which, VALKEY_PATHS), VALKEY_PATHS[0]), help="path of Valkey or Redis")
+    add("--etcd", default=shutil.which("etcd") or ETCD, help="path of etcd")
     options = parser.parse_args()
     for name in options.systems:
         if not shutil.which(getattr(options, name)):
