@@ -81,6 +81,7 @@ nav:
       - reference/simulator.md
       - reference/fail-points.md
       - reference/bench.md
+      - reference/results.md
       - Benchmark results: source/bench/RESULTS.md
       - reference/limitations.md
   - Internals:
