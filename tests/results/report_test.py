@@ -38,6 +38,11 @@ class Report(InScratchFolder):
         self.assertIn("artillery (b) 30 ops/s 3.00× artillery (a)", self.report(*files))
         self.assertIn("artillery 20 ops/s 2 rounds", self.report(*files, "--merge"))
 
+    def test_points_of_two_files_form_one_curve_only_on_request(self) -> None:
+        files = save("a", rounds("etcd", 10, offered_rate=10)), save("b", rounds("etcd", 20, offered_rate=20))
+        self.assertIn("20 offered etcd (b) 20", self.report(*files))
+        self.assertIn("20 offered etcd 20", self.report(*files, "--merge"))
+
     def test_unlike_runs_are_never_merged(self) -> None:
         save("a", rounds("artillery", 10))
         for context, difference in [({"commit": "ff"}, "commit (1234abcd and ff)"), ({"machine": "other"}, "machine"),

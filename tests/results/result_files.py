@@ -14,8 +14,11 @@ CONTEXT = {"commit": "1234abcd", "machine": "2 × CPU", "compiler": "g++ 12", "o
 
 Rows = list[dict[str, Any]]
 
+# If `bench report` ever ran as `bench`, it must not put load on an agent of the user.
+os.environ["ARTILLERY_SOCKET"] = "./no-agent.sock"
 
-def rounds(system: str, *values: object, **fields: object) -> Rows:
+
+def rounds(system: str, /, *values: object, **fields: object) -> Rows:
     return [{"group": "Writes", "measure": "Puts", "system": system, "value": value, "unit": "ops/s",
              "better": "higher", **fields} for value in values]
 

@@ -45,6 +45,10 @@ auto conditions_of(const series& one) {
   return std::tuple{one.facts().version, one.facts().guarantees, settings_of(one), build_and_machine(*one.file)};
 }
 
+bool is_same_run(const series& one, const series& other, bool merges_files) {
+  return (one.file == other.file || merges_files) && conditions_of(one) == conditions_of(other);
+}
+
 /// Lists the entries that differ: "clients (16 and 64)".
 std::string differences(named_texts one, named_texts other) {
   for (const auto& entry : other) one.try_emplace(entry.first);
@@ -59,8 +63,7 @@ std::string differences(named_texts one, named_texts other) {
 
 void add_round(comparison& to, const series& round, bool merges_files) {
   for (series& known : to.systems) {
-    if (known.label != round.label || (known.file != round.file && !merges_files)) continue;
-    if (conditions_of(known) != conditions_of(round)) continue;
+    if (known.label != round.label || !is_same_run(known, round, merges_files)) continue;
     known.rounds.push_back(&round.facts());
     return;
   }
@@ -74,12 +77,13 @@ void add_round(comparison& to, const series& round, bool merges_files) {
 
 /// Adds the file to the label of each system that a measure has from several files. It does so in the whole group, so
 /// that a label means the same at all points of a curve.
-void label_by_file(group& table) {
+void label_by_file(group& table, bool merges_files) {
+  std::map<std::pair<std::string, std::string>, const series*> firsts;
   std::set<std::string> ambiguous;
   for (const comparison& measure : table.measures) {
-    std::map<std::string, const result_file*> files;
     for (const series& one : measure.systems) {
-      if (files.try_emplace(one.label, one.file).first->second != one.file) ambiguous.insert(one.label);
+      const series& first = *firsts.try_emplace({one.facts().measure, one.label}, &one).first->second;
+      if (first.file != one.file && !is_same_run(first, one, merges_files)) ambiguous.insert(one.label);
     }
   }
   for (comparison& measure : table.measures) {
@@ -179,7 +183,7 @@ compared_files compare(const std::vector<result_file>& files, bool merges_files)
   }
   std::set<std::string> warnings;
   for (group& table : made.groups) {
-    label_by_file(table);
+    label_by_file(table, merges_files);
     mark_unlike(table, warnings);
   }
   made.warnings.insert(made.warnings.end(), warnings.begin(), warnings.end());

@@ -55,7 +55,7 @@ th, td { padding: .3rem .5rem; border-bottom: 1px solid var(--rule); text-align:
 th:first-child, td:first-child { padding-left: 0; text-align: left; }
 dl { display: grid; grid-template-columns: 6.5rem 1fr; gap: .15rem .6rem; margin: .5rem 0 0; } dd { margin: 0; }
 @media (max-width: 40rem) {
-  .system { grid-template-columns: minmax(0, 1fr) auto; grid-auto-flow: dense; }
+  .system { grid-template-columns: minmax(0, 1fr) fit-content(50%); grid-auto-flow: dense; }
   .system > div, .bar { grid-column: 1 / -1; }
 }
 </style>
