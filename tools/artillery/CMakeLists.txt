@@ -1,3 +1,5 @@
+add_subdirectory(bench)
+
 # The whole command except the agent and main(). Tests and the demo use the same code.
 add_library(artillery_command STATIC
   # The files that include CLI11 come first, so that few units of the unity build include it.
@@ -6,6 +8,7 @@ add_library(artillery_command STATIC
   command_line/message_options.cpp
   command_line/network_options.cpp
   command_line/object_options.cpp
+  command_line/peer_options.cpp
   command_line/program.cpp
   command_line/shared_options.cpp
   command_line/verbatim_words.cpp
@@ -53,12 +56,15 @@ add_library(artillery_command STATIC
   commands/version.cpp
   commands/watch.cpp
   config/agent_file.cpp
-  bench/latencies.cpp
-  bench/load.cpp
-  bench/request_source.cpp
-  bench/summary.cpp
-  bench/target.cpp
-  bench/workload.cpp
+  bench/cli/caveats.cpp
+  bench/cli/chain_lookup.cpp
+  bench/cli/property_reader.cpp
+  bench/cli/result_rows.cpp
+  bench/cli/run.cpp
+  bench/cli/run_settings.cpp
+  bench/cli/summary.cpp
+  bench/cli/ycsb_summary.cpp
+  bench/cli/ycsb_workload.cpp
   config/event_script.cpp
   config/memory_plan.cpp
   config/settings.cpp
@@ -118,7 +124,8 @@ add_library(artillery_command STATIC
 target_compile_features(artillery_command PUBLIC cxx_std_20)
 target_include_directories(artillery_command PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(artillery_command
-  PUBLIC artillery_admin artillery_chains artillery_node artillery_support CLI11::CLI11 nlohmann_json::nlohmann_json
+  PUBLIC artillery_admin artillery_chains artillery_load artillery_node artillery_results artillery_support
+    CLI11::CLI11 nlohmann_json::nlohmann_json
   PRIVATE artillery_warnings)
 # Only one file depends on each optional component, so that adding a component compiles little again.
 set_source_files_properties(agent/engine.cpp network/authority.cpp network/key_support.cpp network/providers.cpp

@@ -6,7 +6,9 @@
 #include <string>
 #include <string_view>
 
+#include "artillery/bytes.hpp"
 #include "artillery/clock.hpp"
+#include "notation.hpp"
 
 namespace tool::bench {
 
@@ -48,6 +50,7 @@ struct run_scope {
   bool has_scans = false;
   std::size_t value_size_max = 0;
   artillery::duration timeout{};  ///< of one request
+  artillery::bytes values{};  ///< each value is a part of this block, so a client can share it without a copy
 };
 
 /// The measured system, as the results describe it.
@@ -72,6 +75,10 @@ public:
   [[nodiscard]] virtual system_description describe() const = 0;
   /// Called every few milliseconds. Returns whether the description has changed.
   virtual bool refresh() { return false; }
+  /// Returns the error text for a request that got no reply in this time.
+  [[nodiscard]] virtual std::string explain_timeout(artillery::duration timeout) const {
+    return describe().name + " did not complete an operation within " + to_text(timeout) + " (--timeout): see its logs";
+  }
 };
 
 }  // namespace tool::bench

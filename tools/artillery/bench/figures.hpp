@@ -1,32 +1,64 @@
 #pragma once
 
 #include <array>
+#include <chrono>
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "artillery/clock.hpp"
+#include "bench/client.hpp"
 #include "bench/latencies.hpp"
 #include "bench/workload.hpp"
 
 namespace tool::bench {
 
-/// The operations that ended while one view of the chain was in force. Times count from the start of the measurement.
+[[nodiscard]] inline double seconds_in(artillery::duration time) {
+  return std::chrono::duration<double>{time}.count();
+}
+
+[[nodiscard]] inline double microseconds_in(artillery::duration time) {
+  return std::chrono::duration<double, std::micro>{time}.count();
+}
+
+/// The operations that succeeded while the system had one configuration, such as one view of the chain. Times count
+/// from the start of the measurement.
 struct part {
-  std::uint64_t epoch = 0;  ///< 0 with a table of chains: their run has one part
-  std::size_t chains = 0;   ///< in the table; 0: there is one chain with its own voters
-  std::size_t replicas = 0;
-  bool is_durable = false;
+  system_description system;
   artillery::duration from{};
   artillery::duration until{};
   std::array<latencies, operation_names.size()> by_operation{};
-  latencies all{};
+
+  [[nodiscard]] latencies all() const;
 };
 
-/// What a run has measured.
+/// A number for each kind of operation.
+using operation_counts = std::array<std::uint64_t, operation_names.size()>;
+[[nodiscard]] std::uint64_t total_of(const operation_counts& counts);
+
+/// What one phase has measured.
 struct figures {
-  std::vector<part> parts;
-  std::uint64_t absent = 0;    ///< reads that did not find their object
-  double processor_share = 0;  ///< of one processor, that the load itself used
+  std::uint64_t rate = 0;  ///< offered, per second; 0: a closed loop
+  std::vector<part> parts{};
+  std::uint64_t sent = 0;
+  operation_counts failed{};
+  operation_counts absent{};  ///< reads and scans that found no object
+  latencies unsent{};  ///< how long the operations had waited that were due, but never sent
+  latencies lateness{};  ///< at a fixed rate: from when an operation could have been sent until it was sent
+  double processor_share = 0;  ///< of one CPU, used by the load generator
+  std::string ended_early{};  ///< the reason; empty if the phase is complete
+
+  [[nodiscard]] artillery::duration length() const;
+  [[nodiscard]] std::uint64_t succeeded() const;
+  /// Successful operations per second.
+  [[nodiscard]] double throughput() const;
+  /// The latencies of the successful operations, and the waits of the unsent ones.
+  [[nodiscard]] latencies all() const;
+  /// Whether the load generator's CPU time may have limited the throughput.
+  [[nodiscard]] bool is_generator_busy() const { return processor_share >= 0.8; }
+  /// Whether the load generator's own delays explain much of the 99th percentile.
+  [[nodiscard]] bool is_generator_late() const;
+  [[nodiscard]] bool is_generator_limit() const { return is_generator_busy() || is_generator_late(); }
 };
 
 }  // namespace tool::bench

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <cmath>
 
 namespace tool::bench {
 namespace {
@@ -20,12 +21,31 @@ std::uint64_t largest_in(std::size_t bucket) noexcept {
 
 }  // namespace
 
-void latencies::add(artillery::duration taken) {
+void latencies::add(artillery::duration taken, std::uint64_t times) {
   const std::size_t bucket = bucket_of(static_cast<std::uint64_t>(taken.count()));
   if (bucket >= buckets_.size()) buckets_.resize(bucket + 1);
-  ++buckets_[bucket];
-  ++count_;
+  buckets_[bucket] += times;
+  count_ += times;
+  total_ticks_ += static_cast<double>(taken.count()) * static_cast<double>(times);
+  shortest_ = std::min(shortest_, taken);
   longest_ = std::max(longest_, taken);
+}
+
+void latencies::add(const latencies& other) {
+  buckets_.resize(std::max(buckets_.size(), other.buckets_.size()));
+  for (std::size_t bucket = 0; bucket < other.buckets_.size(); ++bucket) buckets_[bucket] += other.buckets_[bucket];
+  count_ += other.count_;
+  total_ticks_ += other.total_ticks_;
+  shortest_ = std::min(shortest_, other.shortest_);
+  longest_ = std::max(longest_, other.longest_);
+}
+
+artillery::duration latencies::shortest() const noexcept {
+  return count_ == 0 ? artillery::duration{} : shortest_;
+}
+
+artillery::duration latencies::mean() const noexcept {
+  return artillery::duration{count_ == 0 ? 0 : std::llround(total_ticks_ / static_cast<double>(count_))};
 }
 
 artillery::duration latencies::quantile(std::uint64_t thousandths) const noexcept {

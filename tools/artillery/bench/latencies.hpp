@@ -10,9 +10,12 @@ namespace tool::bench {
 /// A histogram of durations. Its memory does not depend on their number.
 class latencies {
 public:
-  void add(artillery::duration taken);
+  void add(artillery::duration taken, std::uint64_t times = 1);
+  void add(const latencies& other);
 
   [[nodiscard]] std::uint64_t count() const noexcept { return count_; }
+  [[nodiscard]] artillery::duration shortest() const noexcept;
+  [[nodiscard]] artillery::duration mean() const noexcept;
   /// Returns the duration that this many thousandths of all did not exceed. It is less than 1 % too high, and exact for
   /// 1000.
   [[nodiscard]] artillery::duration quantile(std::uint64_t thousandths) const noexcept;
@@ -20,6 +23,8 @@ public:
 private:
   std::vector<std::uint64_t> buckets_;
   std::uint64_t count_ = 0;
+  double total_ticks_ = 0;
+  artillery::duration shortest_ = artillery::duration::max();
   artillery::duration longest_{};
 };
 

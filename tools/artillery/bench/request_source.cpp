@@ -2,64 +2,79 @@
 
 #include <algorithm>
 #include <cmath>
+#include <numeric>
+
 
 namespace tool::bench {
+
 namespace {
 
-/// The object of rank r is used in proportion to 1 / r^skew. This is the default of YCSB.
-constexpr double skew = 0.99;
-/// All lengths of a scan up to this one are equally likely, as in YCSB.
-constexpr std::size_t scan_length_max = 100;
+/// YCSB draws from this many ranks, however many objects there are. So the first rank always has a share of 3.8 %.
+constexpr std::uint64_t scrambled_ranks = 10'000'000'000;
 
-/// An integral of 1 / x^skew, and its inverse.
-double area_up_to(double x) {
-  return std::pow(x, 1 - skew) / (1 - skew);
-}
-double end_of_area(double area) {
-  return std::pow(area * (1 - skew), 1 / (1 - skew));
+/// Returns the number of objects onto which the ranks are hashed. It is fixed, so that inserts do not change which
+/// objects are popular, and has room for twice the expected inserts, as in YCSB. The upper limit keeps draws cheap,
+/// since each draw of a missing object is repeated.
+std::uint64_t scrambled_range_for(const workload& wanted, std::uint64_t objects, std::uint64_t operations) {
+  const double inserts = static_cast<double>(operations) * wanted.share_of(operation::insert) / 100;
+  return std::min(objects + static_cast<std::uint64_t>(2 * inserts), 10 * objects);
 }
 
 }  // namespace
 
-request_source::request_source(const workload& wanted, std::uint64_t objects, std::uint64_t seed)
-    : wanted_{wanted}, random_{seed}, objects_{objects} {}
+request_source::request_source(const workload& wanted, std::uint64_t objects, std::uint64_t seed, std::uint64_t operations)
+    : wanted_{wanted}, random_{seed}, scan_lengths_{wanted.scan_length}, initial_{objects},
+      scrambled_range_{scrambled_range_for(wanted, objects, operations)},
+      mean_age_{static_cast<double>(objects) * wanted.recent_objects / -std::log1p(-wanted.recent_percent / 100)},
+      usable_{objects} {
+  std::partial_sum(wanted.shares.begin(), wanted.shares.end(), cumulative_shares_.begin());
+}
 
 request request_source::next() {
-  std::size_t kind = 0;
-  for (std::uint64_t percent = random_() % 100; percent >= wanted_.shares.at(kind); ++kind)
-    percent -= wanted_.shares.at(kind);
-  const auto what = static_cast<operation>(kind);
-  if (what == operation::scan) {
-    const std::size_t length = 1 + random_() % scan_length_max;
-    return {what, next_object(), length};
-  }
+  const double point = draw_fraction(random_) * cumulative_shares_.back();
+  const auto what = static_cast<operation>(std::ranges::count_if(cumulative_shares_, [point](double end) { return end <= point; }));
+  if (what == operation::scan) return {what, next_object(), scan_lengths_.draw(random_)};
   if (what != operation::insert) return {what, next_object()};
-  inserting_.insert(objects_);
-  return {what, objects_++};
+  is_acknowledged_.push_back(false);
+  return {what, objects() - 1};
+}
+
+void request_source::inserted(std::uint64_t object) {
+  is_acknowledged_.at(object - usable_) = true;
+  for (; !is_acknowledged_.empty() && is_acknowledged_.front(); ++usable_) is_acknowledged_.pop_front();
 }
 
 std::uint64_t request_source::next_object() {
-  const std::uint64_t count = inserting_.empty() ? objects_ : *inserting_.begin();
+  const std::uint64_t count = wanted_.follows_ycsb ? initial_ : usable_;
   switch (wanted_.spread) {
-    case distribution::zipfian: return next_rank(count) - 1;
-    case distribution::latest: return count - next_rank(count);
-    case distribution::uniform: return random_() % count;
+    case distribution::zipfian: return wanted_.follows_ycsb ? next_scrambled() : ranks_.draw(random_, usable_) - 1;
+    case distribution::latest: return usable_ - ranks_.draw(random_, usable_);
+    case distribution::exponential: return next_exponential();
+    case distribution::uniform: return random_.below(count);
+    case distribution::hotspot: return next_in_hotspot(count);
     case distribution::sequential: break;
   }
   if (turn_ >= count) turn_ = 0;
   return turn_++;
 }
 
-/// Draws a rank from 1 to `count` by rejection-inversion, which needs no table: the area under the curve around each
-/// rank is a little larger than its weight, and a draw in the excess is repeated.
-std::uint64_t request_source::next_rank(std::uint64_t count) {
-  const auto last = static_cast<double>(count);
-  std::uniform_real_distribution<double> areas{area_up_to(0.5), area_up_to(last + 0.5)};
+std::uint64_t request_source::next_scrambled() {
   for (;;) {
-    const double area = areas(random_);
-    const double rank = std::clamp(std::round(end_of_area(area)), 1.0, last);
-    if (area >= area_up_to(rank + 0.5) - std::pow(rank, -skew)) return static_cast<std::uint64_t>(rank);
+    const std::uint64_t object = artillery::detail::mix64(ranks_.draw(random_, scrambled_ranks)) % scrambled_range_;
+    if (object < usable_) return object;
   }
+}
+
+std::uint64_t request_source::next_in_hotspot(std::uint64_t count) {
+  const auto hot = std::max<std::uint64_t>(1, static_cast<std::uint64_t>(static_cast<double>(count) * wanted_.hot_objects));
+  if (hot == count || draw_fraction(random_) < wanted_.hot_operations) return random_.below(hot);
+  return hot + random_.below(count - hot);
+}
+
+std::uint64_t request_source::next_exponential() {
+  const auto age = static_cast<std::uint64_t>(-mean_age_ * std::log(1 - draw_fraction(random_)));
+  // The distribution is memoryless, so the remainder gives the same shares as repeating each draw that is too large.
+  return usable_ - 1 - age % usable_;
 }
 
 }  // namespace tool::bench

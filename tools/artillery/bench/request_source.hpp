@@ -1,10 +1,11 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
-#include <random>
-#include <set>
+#include <deque>
 
+#include "bench/sampling.hpp"
 #include "bench/workload.hpp"
 
 namespace tool::bench {
@@ -12,27 +13,37 @@ namespace tool::bench {
 struct request {
   operation what = operation::read;
   std::uint64_t object = 0;
-  std::size_t length = 0;  ///< of a scan: the most objects that it reads, from `object` on
+  std::size_t length = 0;  ///< of a scan: the number of objects that it reads, from `object` on
 };
 
 /// Draws the requests of a workload. Objects have numbers from 0 on.
 class request_source {
 public:
-  /// `objects`: how many exist at the start, at least one.
-  request_source(const workload& wanted, std::uint64_t objects, std::uint64_t seed);
+  /// `objects`: how many exist at the start, at least one. `operations`: how many are planned, or 0 if that is unknown.
+  request_source(const workload& wanted, std::uint64_t objects, std::uint64_t seed, std::uint64_t operations = 0);
 
   [[nodiscard]] request next();
-  /// An insert was acknowledged. Other requests use its object only from now on.
-  void inserted(std::uint64_t object) { inserting_.erase(object); }
+  /// An insert was acknowledged. Other requests use its object only once all earlier inserts are acknowledged, too.
+  void inserted(std::uint64_t object);
+  /// Number of objects, including those that are being inserted.
+  [[nodiscard]] std::uint64_t objects() const noexcept { return usable_ + is_acknowledged_.size(); }
 
 private:
   [[nodiscard]] std::uint64_t next_object();
-  [[nodiscard]] std::uint64_t next_rank(std::uint64_t count);
+  [[nodiscard]] std::uint64_t next_scrambled();
+  [[nodiscard]] std::uint64_t next_in_hotspot(std::uint64_t count);
+  [[nodiscard]] std::uint64_t next_exponential();
 
   workload wanted_;
-  std::mt19937_64 random_;
-  std::uint64_t objects_;  ///< including those that are being inserted
-  std::set<std::uint64_t> inserting_;
+  std::array<double, operation_names.size()> cumulative_shares_{};
+  random_bits random_;
+  zipf_sampler ranks_;
+  length_sampler scan_lengths_;
+  std::uint64_t initial_;
+  std::uint64_t scrambled_range_;
+  double mean_age_;  ///< of the exponential distribution, in objects
+  std::uint64_t usable_;  ///< all objects below this number exist
+  std::deque<bool> is_acknowledged_;  ///< for each object from `usable_` on
   std::uint64_t turn_ = 0;
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cstdio>
 #include <numeric>
 #include <stdexcept>
 
@@ -31,9 +32,9 @@ void add_share(workload& to, std::string_view text) {
     throw std::invalid_argument{
         "invalid share '" + std::string{text} +
         "': expected read, update, insert, read-update or scan, then = and a whole number from 0 to 100"};
-  std::uint64_t& share = to.shares.at(static_cast<std::size_t>(*what));
+  double& share = to.shares.at(static_cast<std::size_t>(*what));
   if (share != 0) throw std::invalid_argument{"the share of " + words->first + " is given twice"};
-  share = *percent;
+  share = static_cast<double>(*percent);
 }
 
 }  // namespace
@@ -50,8 +51,8 @@ workload parse_workload(std::string_view text) {
     add_share(made, std::string_view{plain}.substr(begin, end - begin));
     begin = end + 1;
   }
-  const std::uint64_t sum = std::accumulate(made.shares.begin(), made.shares.end(), std::uint64_t{0});
-  if (sum != 100) throw std::invalid_argument{"the shares add up to " + std::to_string(sum) + ": expected 100"};
+  const double sum = std::accumulate(made.shares.begin(), made.shares.end(), 0.0);
+  if (sum != 100) throw std::invalid_argument{"the shares add up to " + decimal_text(sum) + ": expected 100"};
   return made;
 }
 
@@ -60,9 +61,15 @@ std::string shares_text(const workload& of) {
   for (std::size_t i = 0; i < of.shares.size(); ++i) {
     if (of.shares[i] == 0) continue;
     if (!text.empty()) text += ',';
-    text += std::string{operation_names[i]} + '=' + std::to_string(of.shares[i]);
+    text += std::string{operation_names[i]} + '=' + decimal_text(of.shares[i]);
   }
   return text;
+}
+
+std::string decimal_text(double number) {
+  std::array<char, 32> text{};
+  std::snprintf(text.data(), text.size(), "%.10g", number);
+  return text.data();
 }
 
 }  // namespace tool::bench

@@ -1,69 +1,28 @@
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <set>
 #include <stdexcept>
 #include <string_view>
-#include <system_error>
 
-#include "artillery/logging.hpp"
-#include "bench/load.hpp"
+#include "bench/cli/run.hpp"
+#include "bench/cli/ycsb_workload.hpp"
 #include "bench/options.hpp"
-#include "bench/summary.hpp"
 #include "command_line/network_options.hpp"
+#include "command_line/peer_options.hpp"
 #include "command_line/program.hpp"
 #include "command_line/shared_options.hpp"
-#include "network/key_support.hpp"
-#include "output/print.hpp"
+#include "system/file_content.hpp"
 
 namespace tool {
 
 namespace {
 
-/// Prints each warning once, although all clients have the same.
-artillery::log_sink distinct_warnings() {
-  return [seen = std::make_shared<std::set<std::string>>()](artillery::log_level level, std::string_view /*component*/,
-                                                            std::string_view text) {
-    if (level < artillery::log_level::warning) return;
-    if (const auto [at, is_new] = seen->emplace(text); is_new) output::print_message(*at);
-  };
-}
-
-std::string explain_early_end(const bench_options& options, std::error_code why) {
-  using artillery::errc;
-  if (!why) return {};
-  if (why == std::errc::interrupted) return "interrupted";
-  if (why == errc::too_large)
-    return "the chain refuses values of " + to_size_text(options.value_size) +
-           ": lower --value-size, or raise the agents' --value-size-max";
-  if (why == errc::timed_out || why == errc::outcome_unknown)
-    return "the chain did not complete an operation within " + to_text(options.common.timeout) +
-           " (--timeout): see `artillery status` and the agents' logs. A chain also refuses writes while it is full "
-           "(--memory-max)";
-  return "an operation failed: " + why.message();
-}
-
-exit_code run_bench(const bench_options& options) {
-  bench::load load{options, bench::find_target(options), {distinct_warnings(), read_keys(options.key_file)}};
-  std::error_code error = load.fill();
-  if (!load.has_reached_chain())
-    throw failure{exit_code::failed,
-                  "no replica of the chain answers. If the agents have a key, give the same with --key. Otherwise see "
-                  "`artillery status`"};
-  const bool is_filled = !error;
-  bench::figures found;
-  if (is_filled) error = load.measure(found);
-  std::string problem = explain_early_end(options, error);
-  const nlohmann::json summary = bench::summary_of(options, found, problem);
-  // Erase first: the process ends if nobody reads its output.
-  if (const std::error_code failed = load.erase()) {
-    if (problem.empty()) problem = explain_early_end(options, failed);
-    problem += "\nThe objects " + load.prefix() + "0 to " + load.prefix() + std::to_string(load.objects() - 1) +
-               " may remain in the chain";
-  }
-  if (is_filled) output::print(options.common.format, summary, bench::summary_text(summary));
-  if (!problem.empty()) throw failure{exit_code::failed, problem};
-  return exit_code::done;
-}
+/// The command line, before the properties are applied.
+struct bench_arguments {
+  bench_options options;
+  std::optional<bench::distribution> spread;
+  std::vector<std::string> files;
+  std::vector<std::string> assignments;
+};
 
 constexpr const char* bench_footer =
     R"(Writes objects under new keys, measures, and erases them again. Other objects stay as they are, but the load slows down
@@ -78,11 +37,17 @@ Workloads (a to f are the mixes of YCSB):
   f            50 % read, 50 % read and then update
   read-mostly  60 % read, 25 % update, 10 % insert, 5 % scan
 
+With -P or -p, the load is YCSB's core workload, and YCSB's defaults replace those above. Other options override -p,
+which overrides -P.
+
 Examples:
   artillery bench
   artillery bench --workload b --clients 64 -o json
   artillery bench --workload update=100 --clients 1 --depth 64
-  artillery bench --workload c --read-at tail            as in plain chain replication)";
+  artillery bench --workload c --read-at tail            as in plain chain replication
+  artillery bench -P workloada -p threadcount=16 --ycsb-summary
+  artillery bench --rate 5000,10000,20000 --warmup 2s    latency against throughput
+  artillery bench -P workloada --target redis://127.0.0.1:6379)";
 
 void add_number_option(CLI::App& app, const std::string& name, std::uint64_t& target, std::uint64_t least,
                        std::uint64_t most, const std::string& description) {
@@ -93,21 +58,17 @@ void add_number_option(CLI::App& app, const std::string& name, std::uint64_t& ta
 }
 
 void add_load_options(CLI::App& app, bench_options& options) {
-  add_number_option(app, "--objects", options.objects, 1, 1'000'000'000, "Objects that exist at the start");
+  add_number_option(app, "--objects", options.objects, 1, bench_options::objects_max, "Objects that exist at the start");
   const auto parse_value_size = [](const std::string& text) {
     const auto size = parse_size(text);
-    return size && *size <= (std::size_t{64} << 20U) ? size : std::nullopt;
+    return size && *size <= bench_options::value_size_max ? size : std::nullopt;
   };
-  add_parsed_option(app, "--value-size", options.value_size, parse_value_size, "0 to 64M, such as 100, 4K, 1M",
+  add_parsed_option(app, "--value-size", options.record.field_length.most, parse_value_size, "0 to 64M, such as 100, 4K, 1M",
                     "Size of each value")
       ->type_name("SIZE")
-      ->default_str(std::to_string(options.value_size));
-  add_number_option(app, "--clients", options.clients, 1, 256, "Clients, each with connections of its own");
+      ->default_str(std::to_string(options.record.field_length.most));
+  add_number_option(app, "--clients", options.clients, 1, bench_options::clients_max, "Clients, each with connections of its own");
   add_number_option(app, "--depth", options.depth, 1, 256, "Requests that each client keeps in flight");
-  add_parsed_option(app, "--duration", options.length, duration_between(std::chrono::milliseconds{100}),
-                    "100ms to 24h, such as 10s, 5m", "How long to measure")
-      ->type_name("DURATION")
-      ->default_str(to_text(options.length));
   add_consistency_option(app, options.consistency);
   add_parsed_option(
       app, "--read-at", options.read_at,
@@ -119,40 +80,111 @@ void add_load_options(CLI::App& app, bench_options& options) {
                     "Seed for the choice of operations and objects");
 }
 
-}  // namespace
-
-void add_bench_command(CLI::App& app, std::optional<command>& chosen) {
-  auto options = std::make_shared<bench_options>();
-  auto spread = std::make_shared<std::optional<bench::distribution>>();
-  CLI::App* measure = app.add_subcommand("bench", "Measure throughput and latency of the running chain");
-  measure->footer(bench_footer);
-  const auto take_workload = [options](const std::string& text) {
+void add_workload_options(CLI::App& app, bench_arguments& given) {
+  const auto take_workload = [&given](const std::string& text) {
     try {
-      options->mix = bench::parse_workload(text);
+      given.options.mix = bench::parse_workload(text);
     } catch (const std::invalid_argument& wrong) {
       throw CLI::ValidationError("--workload", wrong.what());
     }
   };
-  measure
-      ->add_option_function<std::string>(
-          "--workload", take_workload,
+  app.add_option_function<std::string>("--workload", take_workload,
           "A name from the list below, or shares of read, update, insert, read-update and scan")
       ->type_name("WORKLOAD")
       ->default_str(std::string{bench::default_workload});
+  app.add_option("-P,--workload-file", given.files, "A workload file of YCSB; may be repeated")->type_name("FILE")->expected(1)->take_all();
+  app.add_option("-p,--property", given.assignments, "A property of YCSB's core workload; may be repeated")->type_name("NAME=VALUE")->expected(1)->take_all();
   add_parsed_option(
-      *measure, "--distribution", *spread,
+      app, "--distribution", given.spread,
       [](const std::string& text) { return bench::find_named<bench::distribution>(bench::distribution_names, text); },
-      "zipfian, uniform, latest or sequential",
+      "zipfian, uniform, latest, sequential, hotspot or exponential",
       "Which objects are used; by default zipfian, or latest in the workload d")
-      ->type_name("zipfian|uniform|latest|sequential");
-  add_load_options(*measure, *options);
-  add_key_option(*measure, options->key_file);
-  options->common.timeout = std::chrono::seconds{30};  // longer than a failover
-  add_timeout_option(*measure, options->common);
-  add_common_options(*measure, options->common);
-  measure->callback([options, spread, &chosen] {
-    options->mix.spread = spread->value_or(options->mix.spread);
-    chosen = make_command<run_bench>(*options);
+      ->type_name("zipfian|uniform|latest|sequential|hotspot|exponential");
+}
+
+std::optional<std::vector<std::uint64_t>> parse_rates(const std::string& text) {
+  std::vector<std::uint64_t> rates;
+  for (std::size_t begin = 0; begin <= text.size();) {
+    begin = std::min(text.find_first_not_of(' ', begin), text.size());
+    const std::size_t end = std::min(text.find(',', begin), text.size());
+    const auto rate = number_between<std::uint64_t>(1, bench_options::rate_max)(text.substr(begin, end - begin));
+    // A leading zero suggests a thousands separator, as in 10,050.
+    if (!rate || text[begin] == '0') return std::nullopt;
+    rates.push_back(*rate);
+    begin = end + 1;
+  }
+  return rates;
+}
+
+void add_pace_options(CLI::App& app, bench_options& options) {
+  add_parsed_option(app, "--duration", options.length, duration_between(std::chrono::milliseconds{100}),
+                    "100ms to 24h, such as 10s, 5m", "How long to measure")
+      ->type_name("DURATION")->default_str(to_text(bench_options::default_length));
+  add_parsed_option(app, "--operations", options.operations, number_between<std::uint64_t>(1, bench_options::operations_max),
+                    "a whole number from 1 to " + std::to_string(bench_options::operations_max),
+                    "Measure this many operations, instead of the default duration")->type_name("N");
+  add_parsed_option(app, "--rate", options.rates, parse_rates,
+                    "whole numbers from 1 to " + std::to_string(bench_options::rate_max) + ", such as 5000 or 5000,10000",
+                    "Start this many operations per second, and measure latency from their intended start")->type_name("N[,N...]");
+  add_parsed_option(app, "--warmup", options.warmup, duration_between({}), "0s to 24h, such as 2s",
+                    "Run the load for this long before each measurement")->type_name("DURATION");
+}
+
+void add_result_options(CLI::App& app, bench_options& options) {
+  add_parsed_option(app, "--label", options.label, text_up_to(200), "1 to 200 bytes", "Name of the system in reports")->type_name("TEXT");
+  add_parsed_option(app, "--title", options.title, text_up_to(200), "1 to 200 bytes", "Name of the load in reports")->type_name("TEXT");
+  app.add_flag("--ycsb-summary", options.prints_ycsb_summary, "Print the result in YCSB's text format");
+  app.add_flag("--progress", options.prints_progress, "Print a line of progress each second, also without a terminal");
+}
+
+void apply_given_properties(const CLI::App& app, const bench_arguments& given, bench_options& options) {
+  constexpr std::size_t file_size_max = std::size_t{256} << 10U;
+  std::set<std::string> flags;
+  for (const CLI::Option* each : app.parse_order()) flags.insert(each->get_name());
+  try {
+    bench::properties all;
+    for (const std::string& file : given.files) bench::read_properties(read_content(file, file_size_max), file, all);
+    for (const std::string& each : given.assignments) bench::read_assignment(each, all);
+    bench::apply_properties(std::move(all), flags, options);
+  } catch (const std::invalid_argument& wrong) {
+    throw failure{exit_code::wrong_use, wrong.what()};
+  } catch (const failure& unreadable) {
+    throw failure{exit_code::wrong_use, std::string{"-P: "} + unreadable.what()};
+  }
+}
+
+bench_options complete_bench_options(const CLI::App& app, const bench_arguments& given) {
+  bench_options options = given.options;
+  options.mix.spread = given.spread.value_or(options.mix.spread);
+  if (!given.files.empty() || !given.assignments.empty()) apply_given_properties(app, given, options);
+  if (!options.length && !options.operations) options.length = bench_options::default_length;
+  if (options.prints_ycsb_summary && options.common.format != output_format::table)
+    throw CLI::ValidationError("--ycsb-summary", "cannot be combined with JSON: leave out -o");
+  for (const char* each : {"--read-at", "--key"}) {
+    if (!options.peer.address.empty() && app.count(each) != 0)
+      throw CLI::ValidationError(each, "applies only to artillery's own protocol: leave it out with --target");
+  }
+  return options;
+}
+
+}  // namespace
+
+void add_bench_command(CLI::App& app, std::optional<command>& chosen) {
+  auto given = std::make_shared<bench_arguments>();
+  bench_options& options = given->options;
+  CLI::App* measure = app.add_subcommand("bench", "Measure throughput and latency of the chain, of Redis or of etcd");
+  measure->footer(bench_footer);
+  add_workload_options(*measure, *given);
+  add_load_options(*measure, options);
+  add_pace_options(*measure, options);
+  add_result_options(*measure, options);
+  add_key_option(*measure, options.key_file);
+  add_peer_options(*measure, options.peer);
+  options.common.timeout = std::chrono::seconds{30};  // longer than a failover
+  add_timeout_option(*measure, options.common);
+  add_common_options(*measure, options.common);
+  measure->callback([measure, given, &chosen] {
+    if (measure->get_subcommands().empty()) chosen = make_command<bench::run_bench>(complete_bench_options(*measure, *given));
   });
 }
 

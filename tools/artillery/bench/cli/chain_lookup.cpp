@@ -1,4 +1,4 @@
-#include "bench/target.hpp"
+#include "bench/cli/chain_lookup.hpp"
 
 #include <algorithm>
 
@@ -24,12 +24,13 @@ authority_options ask_authority(control::client& agent, artillery::duration time
 
 }  // namespace
 
-target find_target(const bench_options& options) {
+chain_location find_chain(const bench_options& options) {
   control::client agent{options.common.socket_path()};
   const json status = agent.request({{"op", "status"}}, options.common.timeout).head;
-  target found;
+  chain_location found;
+  found.version = field_text(status, "version");
   found.chain.cluster = field_text(status, "cluster");
-  found.chain.value_size_max = std::max(found.chain.value_size_max, options.value_size);
+  found.chain.value_size_max = std::max(found.chain.value_size_max, options.record.value_size_max());
   for (const json& each : status.at("chain").value("replicas", json::array())) {
     if (const auto at = artillery::parse_endpoint(field_text(each, "address"))) found.chain.replicas.push_back(*at);
   }

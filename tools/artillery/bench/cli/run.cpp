@@ -1,0 +1,104 @@
+#include "bench/cli/run.hpp"
+
+#include <cmath>
+#include <nlohmann/json.hpp>
+#include <set>
+#include <utility>
+
+#include "artillery/logging.hpp"
+#include "bench/cli/chain_lookup.hpp"
+#include "bench/cli/summary.hpp"
+#include "bench/cli/ycsb_summary.hpp"
+#include "bench/load.hpp"
+#include "network/key_support.hpp"
+#include "notation.hpp"
+#include "output/print.hpp"
+#include "output/progress_line.hpp"
+
+namespace tool::bench {
+
+namespace {
+
+/// Prints each warning once, although all clients have the same.
+artillery::log_sink distinct_warnings() {
+  return [seen = std::make_shared<std::set<std::string>>()](artillery::log_level level, std::string_view /*component*/,
+                                                            std::string_view text) {
+    if (level < artillery::log_level::warning) return;
+    if (const auto [at, is_new] = seen->emplace(text); is_new) output::print_message(*at);
+  };
+}
+
+std::string progress_text(const pace& limits, const figures& found, artillery::duration passed) {
+  std::string text = to_age_text(passed) + (limits.length ? " of " + to_text(*limits.length) : "") + ", " + std::to_string(found.succeeded());
+  if (limits.operations) text += " of " + std::to_string(*limits.operations);
+  if (passed - found.length() > std::chrono::seconds{1}) return text + " done, no reply for " + to_age_text(passed - found.length());
+  return text + " done, " + std::to_string(std::llround(found.throughput())) + "/s, 99 % within " + to_milliseconds(found.all().quantile(990));
+}
+
+/// Returns an observer that shows the progress of a phase each second: in place on a terminal, or as lines with
+/// --progress.
+load::observer progress_of(const bench_options& options, std::string work, const pace& limits) {
+  constexpr artillery::duration interval = std::chrono::seconds{1};
+  if (limits.rate != 0) work += " at " + std::to_string(limits.rate) + "/s";
+  if (options.prints_progress) output::print_message(work);
+  return [&options, work, limits, interval, line = std::make_shared<progress_line>(), next = interval](
+             const figures& found, artillery::duration passed) mutable {
+    if (passed < next) return;
+    next = (passed / interval + 1) * interval;
+    const std::string text = work + ": " + progress_text(limits, found, passed);
+    if (options.prints_progress) return output::print_message(text);
+    line->show(text);
+  };
+}
+
+void measure_each_rate(const bench_options& options, load& generator, run_outcome& into) {
+  for (const std::uint64_t rate : options.rates.empty() ? std::vector<std::uint64_t>{0} : options.rates) {
+    if (const pace warmup{rate, options.warmup}; options.warmup.count() != 0)
+      into.ended_early = generator.measure(warmup, progress_of(options, "warming up", warmup)).ended_early;
+    if (!into.ended_early.empty()) return;
+    const pace measured{rate, options.length, options.operations};
+    into.measurements.push_back(generator.measure(measured, progress_of(options, "measuring", measured)));
+    into.ended_early = into.measurements.back().ended_early;
+    if (!into.ended_early.empty()) return;
+  }
+}
+
+std::string explain_remains(const bench_options& options, const load& generator) {
+  const std::string& prefix = generator.prefix();
+  if (options.mix.follows_ycsb || !options.peer.address.empty()) return "Keys that begin with " + prefix + " may remain";
+  return "The objects " + prefix + "0 to " + prefix + std::to_string(generator.objects() - 1) + " may remain in the chain";
+}
+
+void print_outcome(const bench_options& options, const run_outcome& outcome) {
+  const nlohmann::json summary = summary_of(options, outcome);
+  if (!options.prints_ycsb_summary) return output::print(options.common.format, summary, summary_text(summary));
+  // YCSB's format has no place for guarantees and caveats.
+  output::print_to_error(summary_text(summary));
+  output::write(ycsb_summary(outcome));
+}
+
+}  // namespace
+
+exit_code run_bench(const bench_options& options) {
+  for (const std::string& each : options.notes) output::print_message("note: " + each);
+  const auto open = [&options](asio::io_context& io, const run_scope& scope) {
+    if (!options.peer.address.empty()) return open_peer(io, options.peer, scope, options.consistency);
+    chain_location at = find_chain(options);
+    return open_chain(io, std::move(at), {distinct_warnings(), read_keys(options.key_file)}, options, scope);
+  };
+  load generator{options, open};
+  const figures loading = generator.fill(progress_of(options, "loading", {.operations = options.objects}));
+  run_outcome outcome{.system = generator.describe(), .loading = loading, .ended_early = loading.ended_early};
+  if (loading.ended_early.empty()) measure_each_rate(options, generator, outcome);
+
+  // Erase first: the process ends if nobody reads its output.
+  const bool may_write_later = generator.awaits_replies();
+  const figures erasing = generator.erase(progress_of(options, "erasing", {.operations = generator.objects()}));
+  std::string problem = outcome.ended_early.empty() ? erasing.ended_early : outcome.ended_early;
+  if (may_write_later || !erasing.ended_early.empty()) problem += '\n' + explain_remains(options, generator);
+  if (loading.ended_early.empty()) print_outcome(options, outcome);
+  if (!problem.empty()) throw failure{exit_code::failed, problem};
+  return exit_code::done;
+}
+
+}  // namespace tool::bench

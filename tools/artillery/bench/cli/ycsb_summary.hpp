@@ -1,0 +1,12 @@
+#pragma once
+
+#include <string>
+
+#include "bench/cli/run_outcome.hpp"
+
+namespace tool::bench {
+
+/// Writes each measurement in the format of YCSB's text exporter: `[READ], Operations, 950`.
+[[nodiscard]] std::string ycsb_summary(const run_outcome& outcome);
+
+}  // namespace tool::bench

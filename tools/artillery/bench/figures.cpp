@@ -1,0 +1,44 @@
+#include "bench/figures.hpp"
+
+#include <numeric>
+
+
+namespace tool::bench {
+
+latencies part::all() const {
+  latencies sum;
+  for (const latencies& each : by_operation) sum.add(each);
+  return sum;
+}
+
+std::uint64_t total_of(const operation_counts& counts) {
+  return std::accumulate(counts.begin(), counts.end(), std::uint64_t{0});
+}
+
+artillery::duration figures::length() const {
+  return parts.empty() ? artillery::duration{} : parts.back().until;
+}
+
+std::uint64_t figures::succeeded() const {
+  std::uint64_t count = 0;
+  for (const part& one : parts) {
+    for (const latencies& each : one.by_operation) count += each.count();
+  }
+  return count;
+}
+
+double figures::throughput() const {
+  return parts.empty() ? 0 : static_cast<double>(succeeded()) / seconds_in(length());
+}
+
+latencies figures::all() const {
+  latencies sum = unsent;
+  for (const part& one : parts) sum.add(one.all());
+  return sum;
+}
+
+bool figures::is_generator_late() const {
+  return !parts.empty() && 2 * lateness.quantile(990) > all().quantile(990);
+}
+
+}  // namespace tool::bench
