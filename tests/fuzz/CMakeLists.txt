@@ -27,11 +27,13 @@ set(sources
   shared_link.cpp
   targets.cpp
   text.cpp
+  workload_file.cpp
   "${PROJECT_SOURCE_DIR}/src/admin/http/syntax.cpp"
   "${PROJECT_SOURCE_DIR}/src/admin/text/notation.cpp"
   "${PROJECT_SOURCE_DIR}/src/sim/protocols/simulated_disk.cpp"
   "${PROJECT_SOURCE_DIR}/tools/artillery/bench/peers/protobuf.cpp"
   "${PROJECT_SOURCE_DIR}/tools/artillery/bench/peers/resp_parser.cpp"
+  "${PROJECT_SOURCE_DIR}/tools/artillery/bench/properties.cpp"
   "${PROJECT_SOURCE_DIR}/tools/artillery/redis/request_reader.cpp")
 
 # In the preset fuzz, libFuzzer makes the inputs (./dev fuzz). In all others, a test repeats the stored ones.

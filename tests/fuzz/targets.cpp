@@ -80,6 +80,7 @@ constexpr std::array every_target{
     &table_rows,
     &text,
     &voter_file,
+    &workload_file,
 };
 
 }  // namespace

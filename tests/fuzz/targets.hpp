@@ -49,5 +49,6 @@ extern const target shared_link;
 extern const target table_rows;
 extern const target text;
 extern const target voter_file;
+extern const target workload_file;
 
 }  // namespace fuzz

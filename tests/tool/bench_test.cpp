@@ -1,5 +1,6 @@
 #include <chrono>
 #include <csignal>
+#include <fstream>
 #include <iterator>
 #include <sstream>
 #include <string>
@@ -74,6 +75,28 @@ TEST_CASE("a benchmark reports percentiles, can be repeated, and leaves the chai
 
   const finished backup = chain.a.command({"backup", chain.a.scratch().file("backup"), "-o", "json"});
   CHECK(nlohmann::json::parse(backup.out).at("objects") == 1);
+}
+
+TEST_CASE("a benchmark runs a workload file at several rates, and erases its objects", "[tool][bench]") {
+  const running_agent agent;
+  REQUIRE(agent.command({"status", "--wait"}).code == 0);
+  const std::string file = agent.scratch().file("workload");
+  std::ofstream{file} << "recordcount=20\noperationcount=5\ninsertproportion=1\nscanproportion=1\njdbc.driver=x\n";
+  const finished ended = agent.command({"bench", "-p", "operationcount=40", "-P", file, "--rate", "1000,2000",
+                                        "--warmup", "10ms", "--label", "<one>", "--progress", "-o", "json"});
+  CHECK_THAT(ended.err, Catch::Contains("ignored: jdbc.driver") && Catch::Contains("measuring at 2000/s"));
+  REQUIRE(ended.code == 0);
+  const auto summary = nlohmann::json::parse(ended.out);
+  CHECK(summary.at("absent") == 0);
+  CHECK(summary.at("measurements").at(0).at("count") == 40);
+  CHECK(summary.at("measurements").at(1).at("count") == 40);
+  const auto& row = summary.at("benchmarks").at(1);
+  CHECK(row.at("system") == "<one>");
+  CHECK(row.at("offered_rate") == 2000);
+  CHECK_THAT(row.at("guarantees").get<std::string>(),
+             Catch::Contains("the only replica") && Catch::Contains("linearizable"));
+  const finished backup = agent.command({"backup", agent.scratch().file("backup"), "-o", "json"});
+  CHECK(nlohmann::json::parse(backup.out).at("objects") == 0);
 }
 
 TEST_CASE("a benchmark goes on when the tail fails, and reports each view of the chain apart", "[tool][bench]") {

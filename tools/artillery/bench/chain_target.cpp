@@ -40,10 +40,10 @@ public:
 
   void read(std::string_view key, reply_handler& then) override {
     native_.async_read(artillery::bytes{key}, common_.level, common_.reading,
-        [this, key, &then](std::error_code error, const replication::read_result& result) {
-          if (is_retried(error)) return read(key, then);
-          complete(then, error, result.found() ? 1 : 0);
-        });
+                       [this, key, &then](std::error_code error, const replication::read_result& result) {
+                         if (is_retried(error)) return read(key, then);
+                         complete(then, error, result.found() ? 1 : 0);
+                       });
   }
   void insert(std::string_view key, std::string_view value, reply_handler& then) override { update(key, value, then); }
   void update(std::string_view key, std::string_view value, reply_handler& then) override {
@@ -51,7 +51,9 @@ public:
     const auto offset = static_cast<std::size_t>(value.data() - values.text().data());
     write(replication::write::put(key, values.slice(offset, value.size())), then);
   }
-  void scan(std::string_view first, std::size_t count, reply_handler& then) override { scan_page({first, count}, then); }
+  void scan(std::string_view first, std::size_t count, reply_handler& then) override {
+    scan_page({first, count}, then);
+  }
   void erase(std::string_view key, reply_handler& then) override { write(replication::write::erase(key), then); }
 
 private:
@@ -66,16 +68,18 @@ private:
   void scan_page(const scan_state& state, reply_handler& then) {
     const auto page = replication::scan_options{}.limit(state.wanted - state.found).cursor(state.cursor);
     native_.async_scan(replication::key_range{state.first, common_.scan_end}, common_.level, page, common_.reading,
-        [this, state, &then](std::error_code error, const replication::objects_result& result) {
-          if (is_retried(error)) return scan_page(state, then);
-          const std::size_t found = state.found + result.objects.size();
-          if (error || found >= state.wanted || result.cursor.empty()) return complete(then, error, found);
-          scan_page({state.first, state.wanted, found, result.cursor}, then);
-        });
+                       [this, state, &then](std::error_code error, const replication::objects_result& result) {
+                         if (is_retried(error)) return scan_page(state, then);
+                         const std::size_t found = state.found + result.objects.size();
+                         if (error || found >= state.wanted || result.cursor.empty())
+                           return complete(then, error, found);
+                         scan_page({state.first, state.wanted, found, result.cursor}, then);
+                       });
   }
 
   void write(replication::write change, reply_handler& then) {
-    native_.async_write(std::move(change), replication::write_options{common_.scope.timeout},
+    native_.async_write(
+        std::move(change), replication::write_options{common_.scope.timeout},
         [this, &then](std::error_code error, const replication::write_result&) { complete(then, error, 0); });
   }
 
@@ -116,11 +120,17 @@ public:
     const bool is_durable = at_.many ? at_.is_durable : view_.storage != replication::storage_mode::memory;
     const std::string level = to_text(common_.level);
     const std::string place{read_place_names.at(static_cast<std::size_t>(common_.read_at))};
-    return {.name = "artillery", .version = at_.version,
-            .guarantees = "Writes are acknowledged by " + (replicas == 1 ? "the only replica" : "all " + std::to_string(replicas) + " replicas") +
-                (is_durable ? " after fsync" : " from memory") + ". Reads are " + (level == "strong" ? "linearizable" : level) +
-                (common_.read_at == read_place::any ? ", at any replica." : ", at the " + place + '.'),
-            .replicas = replicas, .is_durable = is_durable, .epoch = view_.epoch, .chains = at_.many ? at_.many->count : 0};
+    return {.name = "artillery",
+            .version = at_.version,
+            .guarantees = "Writes are acknowledged by " +
+                          (replicas == 1 ? "the only replica" : "all " + std::to_string(replicas) + " replicas") +
+                          (is_durable ? " after fsync" : " from memory") + ". Reads are " +
+                          (level == "strong" ? "linearizable" : level) +
+                          (common_.read_at == read_place::any ? ", at any replica." : ", at the " + place + '.'),
+            .replicas = replicas,
+            .is_durable = is_durable,
+            .epoch = view_.epoch,
+            .chains = at_.many ? at_.many->count : 0};
   }
 
   bool refresh() override {
@@ -136,14 +146,17 @@ public:
     return true;
   }
 
-  [[nodiscard]] std::string explain_timeout(artillery::duration timeout) const override { return explain_chain_timeout(timeout); }
+  [[nodiscard]] std::string explain_timeout(artillery::duration timeout) const override {
+    return explain_chain_timeout(timeout);
+  }
 
 private:
   template <class Native>
   std::unique_ptr<client> start(Native& native) {
     native.async_run(asio::detached);
     if (!is_reached_) {
-      native.async_read(artillery::bytes{common_.scope.prefix}, common_.level, replication::read_options{chain_contact_timeout},
+      native.async_read(
+          artillery::bytes{common_.scope.prefix}, common_.level, replication::read_options{chain_contact_timeout},
           [this](std::error_code error, const replication::read_result&) { is_reached_ = is_reached_ || !error; });
       await_contact();
     }
@@ -177,7 +190,8 @@ private:
 
 std::unique_ptr<target> open_chain(asio::io_context& io, chain_location at, replication::client_options options,
                                    const bench_options& wanted, const run_scope& scope) {
-  return std::make_unique<chain_target>(io, std::move(at), std::move(options),
+  return std::make_unique<chain_target>(
+      io, std::move(at), std::move(options),
       chain_requests{scope, replication::key_range::prefix(scope.prefix).to(), wanted.consistency, wanted.read_at,
                      replication::read_options{scope.timeout}});
 }

@@ -17,11 +17,12 @@ struct chain_location {
   std::optional<artillery::chains::client_config> many;  ///< takes the place of `chain`
   std::size_t copies = 0;                                ///< of each of many chains
   bool is_durable = false;                               ///< of many chains
-  std::string version;  ///< of the agent
+  std::string version;                                   ///< of the agent
 };
 
 /// Returns an artillery cluster as a target. Its clients use the native protocol, and connect to every replica.
 [[nodiscard]] std::unique_ptr<target> open_chain(asio::io_context& io, chain_location at,
-    artillery::replication::client_options options, const bench_options& wanted, const run_scope& scope);
+                                                 artillery::replication::client_options options,
+                                                 const bench_options& wanted, const run_scope& scope);
 
 }  // namespace tool::bench

@@ -50,7 +50,7 @@ struct run_scope {
   bool has_scans = false;
   std::size_t value_size_max = 0;
   artillery::duration timeout{};  ///< of one request
-  artillery::bytes values{};  ///< each value is a part of this block, so a client can share it without a copy
+  artillery::bytes values{};      ///< each value is a part of this block, so a client can share it without a copy
 };
 
 /// The measured system, as the results describe it.

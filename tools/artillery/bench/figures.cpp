@@ -2,7 +2,6 @@
 
 #include <numeric>
 
-
 namespace tool::bench {
 
 latencies part::all() const {

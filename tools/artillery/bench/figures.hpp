@@ -42,11 +42,11 @@ struct figures {
   std::vector<part> parts{};
   std::uint64_t sent = 0;
   operation_counts failed{};
-  operation_counts absent{};  ///< reads and scans that found no object
-  latencies unsent{};  ///< how long the operations had waited that were due, but never sent
-  latencies lateness{};  ///< at a fixed rate: from when an operation could have been sent until it was sent
+  operation_counts absent{};   ///< reads and scans that found no object
+  latencies unsent{};          ///< how long the operations had waited that were due, but never sent
+  latencies lateness{};        ///< at a fixed rate: from when an operation could have been sent until it was sent
   double processor_share = 0;  ///< of one CPU, used by the load generator
-  std::string ended_early{};  ///< the reason; empty if the phase is complete
+  std::string ended_early{};   ///< the reason; empty if the phase is complete
 
   [[nodiscard]] artillery::duration length() const;
   [[nodiscard]] std::uint64_t succeeded() const;

@@ -8,7 +8,6 @@
 #include <random>
 #include <utility>
 
-
 namespace tool::bench {
 
 namespace {
@@ -24,10 +23,13 @@ std::string draw_prefix() {
 }  // namespace
 
 load::load(const bench_options& wanted, const target_opener& open)
-    : wanted_{wanted}, requests_{wanted.mix, wanted.objects, wanted.seed, wanted.operations.value_or(0)},
+    : wanted_{wanted},
+      requests_{wanted.mix, wanted.objects, wanted.seed, wanted.operations.value_or(0)},
       records_{draw_prefix(), wanted.record, wanted.seed},
-      target_{open(io_, {.prefix = records_.prefix(), .has_scans = wanted.mix.share_of(operation::scan) > 0,
-                         .value_size_max = wanted.record.value_size_max(), .timeout = wanted.common.timeout,
+      target_{open(io_, {.prefix = records_.prefix(),
+                         .has_scans = wanted.mix.share_of(operation::scan) > 0,
+                         .value_size_max = wanted.record.value_size_max(),
+                         .timeout = wanted.common.timeout,
                          .values = records_.values()})} {
   clients_.reserve(wanted.clients);
   for (std::uint64_t i = 0; i < wanted.clients; ++i) clients_.push_back(target_->connect());
@@ -61,7 +63,10 @@ phase_plan load::bulk_plan(phase_kind kind, std::uint64_t operations) const {
   constexpr std::uint64_t requests_max = 256;
   constexpr std::uint64_t bytes_max = std::uint64_t{4} << 20U;
   const std::uint64_t in_flight = std::min(requests_max, bytes_max / (wanted_.record.value_size_max() + 1));
-  return {kind, {.operations = operations}, std::max<std::uint64_t>(1, in_flight / wanted_.clients), wanted_.common.timeout};
+  return {kind,
+          {.operations = operations},
+          std::max<std::uint64_t>(1, in_flight / wanted_.clients),
+          wanted_.common.timeout};
 }
 
 figures load::run(const phase_plan& plan, const observer& observe) {

@@ -34,14 +34,14 @@ struct bench_options {
   /// A measurement ends at the first of these two limits. At least one is set.
   std::optional<artillery::duration> length;
   std::optional<std::uint64_t> operations;
-  artillery::duration warmup{};  ///< before each measurement
+  artillery::duration warmup{};      ///< before each measurement
   std::vector<std::uint64_t> rates;  ///< in operations per second, one for each measurement; empty: a closed loop
   artillery::replication::consistency consistency;
   bench::read_place read_at = bench::read_place::any;
   std::uint64_t seed = 1;
   std::string key_file;  ///< empty: none
-  std::string label;  ///< name of the system in the results; empty: its own
-  std::string title;  ///< name of the load in the results; empty: its shares
+  std::string label;     ///< name of the system in the results; empty: its own
+  std::string title;     ///< name of the load in the results; empty: its shares
   bool prints_ycsb_summary = false;
   bool prints_progress = false;
   std::vector<std::string> notes;  ///< on how the properties were understood

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-
 namespace tool::bench {
 
 phase::phase(const phase_context& context, const phase_plan& plan)
@@ -56,7 +55,8 @@ void phase::succeeded(slot& at, std::size_t records) {
     if (records == 0) ++found_.absent.at(at.kind());
     if (at.current.what == operation::read_update) return at.sender.update(at.key, context_.records.next_value(), at);
   }
-  if (at.current.what == operation::insert && plan_.kind == phase_kind::workload) context_.requests.inserted(at.current.object);
+  if (at.current.what == operation::insert && plan_.kind == phase_kind::workload)
+    context_.requests.inserted(at.current.object);
   if (std::exchange(needs_part_, false)) found_.parts.push_back({context_.system.describe(), found_.length()});
   // One reading of the clock ends this operation and starts the next.
   const artillery::duration now = context_.driver.now();

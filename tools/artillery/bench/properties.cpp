@@ -5,7 +5,6 @@
 #include <stdexcept>
 #include <utility>
 
-
 namespace tool::bench {
 
 namespace {
@@ -90,7 +89,8 @@ void read_properties(std::string_view text, const std::string& file, properties&
 void read_assignment(std::string_view text, properties& into) {
   const std::size_t sign = text.find('=');
   if (sign == 0 || sign == std::string_view::npos)
-    throw std::invalid_argument{"-p: invalid value '" + std::string{text} + "': expected NAME=VALUE. For a file, use -P"};
+    throw std::invalid_argument{"-p: invalid value '" + std::string{text} +
+                                "': expected NAME=VALUE. For a file, use -P"};
   into[trim_blanks(text.substr(0, sign))] = {trim_blanks(text.substr(sign + 1)), "-p"};
 }
 

@@ -5,7 +5,6 @@
 #include <string>
 #include <string_view>
 
-
 namespace tool::bench {
 
 struct property {

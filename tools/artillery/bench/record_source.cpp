@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-
 namespace tool::bench {
 
 namespace {
@@ -24,8 +23,11 @@ artillery::bytes draw_block(random_bits& random, std::size_t size) {
 }  // namespace
 
 record_source::record_source(std::string prefix, const record_layout& layout, std::uint64_t seed)
-    : prefix_{std::move(prefix)}, layout_{layout}, random_{random_bits{seed}.fork("values")},
-      field_lengths_{layout.field_length}, values_{draw_block(random_, value_period + layout.value_size_max())} {}
+    : prefix_{std::move(prefix)},
+      layout_{layout},
+      random_{random_bits{seed}.fork("values")},
+      field_lengths_{layout.field_length},
+      values_{draw_block(random_, value_period + layout.value_size_max())} {}
 
 void record_source::write_key(std::uint64_t object, std::string& key) const {
   // With 63 bits, a hashed number has as many digits as in YCSB.

@@ -4,7 +4,6 @@
 #include <cmath>
 #include <numeric>
 
-
 namespace tool::bench {
 
 namespace {
@@ -22,8 +21,12 @@ std::uint64_t scrambled_range_for(const workload& wanted, std::uint64_t objects,
 
 }  // namespace
 
-request_source::request_source(const workload& wanted, std::uint64_t objects, std::uint64_t seed, std::uint64_t operations)
-    : wanted_{wanted}, random_{seed}, scan_lengths_{wanted.scan_length}, initial_{objects},
+request_source::request_source(const workload& wanted, std::uint64_t objects, std::uint64_t seed,
+                               std::uint64_t operations)
+    : wanted_{wanted},
+      random_{seed},
+      scan_lengths_{wanted.scan_length},
+      initial_{objects},
       scrambled_range_{scrambled_range_for(wanted, objects, operations)},
       mean_age_{static_cast<double>(objects) * wanted.recent_objects / -std::log1p(-wanted.recent_percent / 100)},
       usable_{objects} {
@@ -32,7 +35,8 @@ request_source::request_source(const workload& wanted, std::uint64_t objects, st
 
 request request_source::next() {
   const double point = draw_fraction(random_) * cumulative_shares_.back();
-  const auto what = static_cast<operation>(std::ranges::count_if(cumulative_shares_, [point](double end) { return end <= point; }));
+  const auto what =
+      static_cast<operation>(std::ranges::count_if(cumulative_shares_, [point](double end) { return end <= point; }));
   if (what == operation::scan) return {what, next_object(), scan_lengths_.draw(random_)};
   if (what != operation::insert) return {what, next_object()};
   is_acknowledged_.push_back(false);
@@ -66,7 +70,8 @@ std::uint64_t request_source::next_scrambled() {
 }
 
 std::uint64_t request_source::next_in_hotspot(std::uint64_t count) {
-  const auto hot = std::max<std::uint64_t>(1, static_cast<std::uint64_t>(static_cast<double>(count) * wanted_.hot_objects));
+  const auto hot =
+      std::max<std::uint64_t>(1, static_cast<std::uint64_t>(static_cast<double>(count) * wanted_.hot_objects));
   if (hot == count || draw_fraction(random_) < wanted_.hot_operations) return random_.below(hot);
   return hot + random_.below(count - hot);
 }

@@ -41,8 +41,8 @@ private:
   length_sampler scan_lengths_;
   std::uint64_t initial_;
   std::uint64_t scrambled_range_;
-  double mean_age_;  ///< of the exponential distribution, in objects
-  std::uint64_t usable_;  ///< all objects below this number exist
+  double mean_age_;                   ///< of the exponential distribution, in objects
+  std::uint64_t usable_;              ///< all objects below this number exist
   std::deque<bool> is_acknowledged_;  ///< for each object from `usable_` on
   std::uint64_t turn_ = 0;
 };

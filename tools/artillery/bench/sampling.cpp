@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cmath>
 
-
 namespace tool::bench {
 
 namespace {
@@ -26,7 +25,8 @@ double area_accepted_for(double rank) {
 
 }  // namespace
 
-zipf_sampler::zipf_sampler() : first_area_{area_accepted_for(1)}, sure_distance_{2 - end_of_area(area_accepted_for(2))} {}
+zipf_sampler::zipf_sampler()
+    : first_area_{area_accepted_for(1)}, sure_distance_{2 - end_of_area(area_accepted_for(2))} {}
 
 std::uint64_t zipf_sampler::draw(random_bits& random, std::uint64_t count) {
   const auto last = static_cast<double>(count);

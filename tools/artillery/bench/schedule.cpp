@@ -14,7 +14,8 @@ constexpr artillery::detail::uint128 ticks_per_second = artillery::duration::per
 }  // namespace
 
 schedule::schedule(const pace& wanted)
-    : rate_{wanted.rate}, planned_{wanted.operations.value_or(std::numeric_limits<std::uint64_t>::max())},
+    : rate_{wanted.rate},
+      planned_{wanted.operations.value_or(std::numeric_limits<std::uint64_t>::max())},
       end_{wanted.length.value_or(artillery::duration::max())} {
   if (rate_ == 0 || !wanted.length) return;
   planned_ = due_before(end_);

@@ -15,7 +15,8 @@ inline constexpr std::array<std::string_view, 5> operation_names{"read", "update
 
 /// Which objects are used how often.
 enum class distribution : std::uint8_t { zipfian, uniform, latest, sequential, hotspot, exponential };
-inline constexpr std::array<std::string_view, 6> distribution_names{"zipfian", "uniform", "latest", "sequential", "hotspot", "exponential"};
+inline constexpr std::array<std::string_view, 6> distribution_names{"zipfian",    "uniform", "latest",
+                                                                    "sequential", "hotspot", "exponential"};
 
 /// Which replicas get the reads.
 enum class read_place : std::uint8_t { any, head, tail };

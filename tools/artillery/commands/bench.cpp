@@ -58,16 +58,18 @@ void add_number_option(CLI::App& app, const std::string& name, std::uint64_t& ta
 }
 
 void add_load_options(CLI::App& app, bench_options& options) {
-  add_number_option(app, "--objects", options.objects, 1, bench_options::objects_max, "Objects that exist at the start");
+  add_number_option(app, "--objects", options.objects, 1, bench_options::objects_max,
+                    "Objects that exist at the start");
   const auto parse_value_size = [](const std::string& text) {
     const auto size = parse_size(text);
     return size && *size <= bench_options::value_size_max ? size : std::nullopt;
   };
-  add_parsed_option(app, "--value-size", options.record.field_length.most, parse_value_size, "0 to 64M, such as 100, 4K, 1M",
-                    "Size of each value")
+  add_parsed_option(app, "--value-size", options.record.field_length.most, parse_value_size,
+                    "0 to 64M, such as 100, 4K, 1M", "Size of each value")
       ->type_name("SIZE")
       ->default_str(std::to_string(options.record.field_length.most));
-  add_number_option(app, "--clients", options.clients, 1, bench_options::clients_max, "Clients, each with connections of its own");
+  add_number_option(app, "--clients", options.clients, 1, bench_options::clients_max,
+                    "Clients, each with connections of its own");
   add_number_option(app, "--depth", options.depth, 1, 256, "Requests that each client keeps in flight");
   add_consistency_option(app, options.consistency);
   add_parsed_option(
@@ -88,12 +90,19 @@ void add_workload_options(CLI::App& app, bench_arguments& given) {
       throw CLI::ValidationError("--workload", wrong.what());
     }
   };
-  app.add_option_function<std::string>("--workload", take_workload,
-          "A name from the list below, or shares of read, update, insert, read-update and scan")
+  app.add_option_function<std::string>(
+         "--workload", take_workload,
+         "A name from the list below, or shares of read, update, insert, read-update and scan")
       ->type_name("WORKLOAD")
       ->default_str(std::string{bench::default_workload});
-  app.add_option("-P,--workload-file", given.files, "A workload file of YCSB; may be repeated")->type_name("FILE")->expected(1)->take_all();
-  app.add_option("-p,--property", given.assignments, "A property of YCSB's core workload; may be repeated")->type_name("NAME=VALUE")->expected(1)->take_all();
+  app.add_option("-P,--workload-file", given.files, "A workload file of YCSB; may be repeated")
+      ->type_name("FILE")
+      ->expected(1)
+      ->take_all();
+  app.add_option("-p,--property", given.assignments, "A property of YCSB's core workload; may be repeated")
+      ->type_name("NAME=VALUE")
+      ->expected(1)
+      ->take_all();
   add_parsed_option(
       app, "--distribution", given.spread,
       [](const std::string& text) { return bench::find_named<bench::distribution>(bench::distribution_names, text); },
@@ -119,20 +128,28 @@ std::optional<std::vector<std::uint64_t>> parse_rates(const std::string& text) {
 void add_pace_options(CLI::App& app, bench_options& options) {
   add_parsed_option(app, "--duration", options.length, duration_between(std::chrono::milliseconds{100}),
                     "100ms to 24h, such as 10s, 5m", "How long to measure")
-      ->type_name("DURATION")->default_str(to_text(bench_options::default_length));
-  add_parsed_option(app, "--operations", options.operations, number_between<std::uint64_t>(1, bench_options::operations_max),
+      ->type_name("DURATION")
+      ->default_str(to_text(bench_options::default_length));
+  add_parsed_option(app, "--operations", options.operations,
+                    number_between<std::uint64_t>(1, bench_options::operations_max),
                     "a whole number from 1 to " + std::to_string(bench_options::operations_max),
-                    "Measure this many operations, instead of the default duration")->type_name("N");
-  add_parsed_option(app, "--rate", options.rates, parse_rates,
-                    "whole numbers from 1 to " + std::to_string(bench_options::rate_max) + ", such as 5000 or 5000,10000",
-                    "Start this many operations per second, and measure latency from their intended start")->type_name("N[,N...]");
+                    "Measure this many operations, instead of the default duration")
+      ->type_name("N");
+  add_parsed_option(
+      app, "--rate", options.rates, parse_rates,
+      "whole numbers from 1 to " + std::to_string(bench_options::rate_max) + ", such as 5000 or 5000,10000",
+      "Start this many operations per second, and measure latency from their intended start")
+      ->type_name("N[,N...]");
   add_parsed_option(app, "--warmup", options.warmup, duration_between({}), "0s to 24h, such as 2s",
-                    "Run the load for this long before each measurement")->type_name("DURATION");
+                    "Run the load for this long before each measurement")
+      ->type_name("DURATION");
 }
 
 void add_result_options(CLI::App& app, bench_options& options) {
-  add_parsed_option(app, "--label", options.label, text_up_to(200), "1 to 200 bytes", "Name of the system in reports")->type_name("TEXT");
-  add_parsed_option(app, "--title", options.title, text_up_to(200), "1 to 200 bytes", "Name of the load in reports")->type_name("TEXT");
+  add_parsed_option(app, "--label", options.label, text_up_to(200), "1 to 200 bytes", "Name of the system in reports")
+      ->type_name("TEXT");
+  add_parsed_option(app, "--title", options.title, text_up_to(200), "1 to 200 bytes", "Name of the load in reports")
+      ->type_name("TEXT");
   app.add_flag("--ycsb-summary", options.prints_ycsb_summary, "Print the result in YCSB's text format");
   app.add_flag("--progress", options.prints_progress, "Print a line of progress each second, also without a terminal");
 }
@@ -184,7 +201,8 @@ void add_bench_command(CLI::App& app, std::optional<command>& chosen) {
   add_timeout_option(*measure, options.common);
   add_common_options(*measure, options.common);
   measure->callback([measure, given, &chosen] {
-    if (measure->get_subcommands().empty()) chosen = make_command<bench::run_bench>(complete_bench_options(*measure, *given));
+    if (measure->get_subcommands().empty())
+      chosen = make_command<bench::run_bench>(complete_bench_options(*measure, *given));
   });
 }
 

@@ -11,19 +11,23 @@ std::vector<std::string> caveats_of(const figures& found) {
   std::vector<std::string> all;
   if (found.parts.size() > 1) all.emplace_back("The chain changed during the run.");
   if (const std::uint64_t failed = total_of(found.failed))
-    all.push_back(std::to_string(failed) + " operations failed. They count neither as throughput nor in the percentiles.");
-  if (const std::uint64_t absent = total_of(found.absent)) all.push_back(std::to_string(absent) + " reads did not find their object.");
+    all.push_back(std::to_string(failed) +
+                  " operations failed. They count neither as throughput nor in the percentiles.");
+  if (const std::uint64_t absent = total_of(found.absent))
+    all.push_back(std::to_string(absent) + " reads did not find their object.");
   if (found.ended_early.empty() && found.throughput() < sustained_share * static_cast<double>(found.rate))
     all.push_back("The rate of " + std::to_string(found.rate) +
                   " per second was not sustained. If the system has capacity left, raise --clients or --depth.");
   if (found.unsent.count() != 0)
-    all.push_back(std::to_string(found.unsent.count()) + " operations were due but never sent. The percentiles of this "
+    all.push_back(std::to_string(found.unsent.count()) +
+                  " operations were due but never sent. The percentiles of this "
                   "rate include their wait until the end, so they are lower bounds.");
   if (found.is_generator_busy())
     all.push_back("The load generator used " + std::to_string(std::llround(100 * found.processor_share)) +
                   " % of a CPU, so the system may be faster. Run several generators at once.");
   if (found.is_generator_late())
-    all.push_back("The load generator itself sent 1 % of the operations " + to_milliseconds(found.lateness.quantile(990)) +
+    all.push_back("The load generator itself sent 1 % of the operations " +
+                  to_milliseconds(found.lateness.quantile(990)) +
                   " late or more, which inflates the percentiles. Give it a CPU of its own.");
   return all;
 }

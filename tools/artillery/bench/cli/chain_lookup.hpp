@@ -1,6 +1,5 @@
 #pragma once
 
-
 #include "bench/chain_target.hpp"
 #include "bench/options.hpp"
 

@@ -1,6 +1,5 @@
 #include "bench/cli/result_rows.hpp"
 
-
 #include "bench/cli/caveats.hpp"
 #include "bench/cli/run_settings.hpp"
 #include "output/version_line.hpp"
@@ -24,13 +23,20 @@ results::row row_of(const bench_options& wanted, const system_description& syste
   results::row row{.group = wanted.title.empty() ? load_title(wanted) : wanted.title,
                    .measure = "Operations per second",
                    .system = wanted.label.empty() ? system.name : wanted.label,
-                   .value = found.throughput(), .unit = "ops/s", .version = system.version,
-                   .settings = comparable_settings(wanted), .percentile_unit = "us", .failed = total_of(found.failed),
-                   .guarantees = system.guarantees, .generator_cpu = found.processor_share,
-                   .generator_limited = found.is_generator_limit(), .error = found.ended_early};
+                   .value = found.throughput(),
+                   .unit = "ops/s",
+                   .version = system.version,
+                   .settings = comparable_settings(wanted),
+                   .percentile_unit = "us",
+                   .failed = total_of(found.failed),
+                   .guarantees = system.guarantees,
+                   .generator_cpu = found.processor_share,
+                   .generator_limited = found.is_generator_limit(),
+                   .error = found.ended_early};
   if (found.rate != 0) row.offered_rate = static_cast<double>(found.rate);
   if (const latencies all = found.all(); all.count() != 0) {
-    for (const unsigned each : {500U, 900U, 950U, 990U, 999U, 1000U}) row.percentiles[each / 10.0] = microseconds_in(all.quantile(each));
+    for (const unsigned each : {500U, 900U, 950U, 990U, 999U, 1000U})
+      row.percentiles[each / 10.0] = microseconds_in(all.quantile(each));
   }
   for (const std::string& each : caveats_of(found)) row.note += (row.note.empty() ? "" : " ") + each;
   return row;

@@ -1,6 +1,5 @@
 #pragma once
 
-
 #include "bench/cli/run_outcome.hpp"
 #include "bench/options.hpp"
 #include "results/run.hpp"

@@ -29,10 +29,13 @@ artillery::log_sink distinct_warnings() {
 }
 
 std::string progress_text(const pace& limits, const figures& found, artillery::duration passed) {
-  std::string text = to_age_text(passed) + (limits.length ? " of " + to_text(*limits.length) : "") + ", " + std::to_string(found.succeeded());
+  std::string text = to_age_text(passed) + (limits.length ? " of " + to_text(*limits.length) : "") + ", " +
+                     std::to_string(found.succeeded());
   if (limits.operations) text += " of " + std::to_string(*limits.operations);
-  if (passed - found.length() > std::chrono::seconds{1}) return text + " done, no reply for " + to_age_text(passed - found.length());
-  return text + " done, " + std::to_string(std::llround(found.throughput())) + "/s, 99 % within " + to_milliseconds(found.all().quantile(990));
+  if (passed - found.length() > std::chrono::seconds{1})
+    return text + " done, no reply for " + to_age_text(passed - found.length());
+  return text + " done, " + std::to_string(std::llround(found.throughput())) + "/s, 99 % within " +
+         to_milliseconds(found.all().quantile(990));
 }
 
 /// Returns an observer that shows the progress of a phase each second: in place on a terminal, or as lines with
@@ -65,8 +68,10 @@ void measure_each_rate(const bench_options& options, load& generator, run_outcom
 
 std::string explain_remains(const bench_options& options, const load& generator) {
   const std::string& prefix = generator.prefix();
-  if (options.mix.follows_ycsb || !options.peer.address.empty()) return "Keys that begin with " + prefix + " may remain";
-  return "The objects " + prefix + "0 to " + prefix + std::to_string(generator.objects() - 1) + " may remain in the chain";
+  if (options.mix.follows_ycsb || !options.peer.address.empty())
+    return "Keys that begin with " + prefix + " may remain";
+  return "The objects " + prefix + "0 to " + prefix + std::to_string(generator.objects() - 1) +
+         " may remain in the chain";
 }
 
 void print_outcome(const bench_options& options, const run_outcome& outcome) {

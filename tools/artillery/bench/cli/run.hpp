@@ -1,6 +1,5 @@
 #pragma once
 
-
 #include "bench/options.hpp"
 #include "exit_code.hpp"
 

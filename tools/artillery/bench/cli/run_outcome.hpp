@@ -13,7 +13,7 @@ struct run_outcome {
   system_description system;  ///< after the objects were loaded
   figures loading;
   std::vector<figures> measurements{};  ///< one for each rate that was begun
-  std::string ended_early{};  ///< the reason; empty if the run is complete
+  std::string ended_early{};            ///< the reason; empty if the run is complete
 };
 
 }  // namespace tool::bench

@@ -28,14 +28,14 @@ std::map<std::string, std::string> option_texts(const bench_options& wanted) {
 
 nlohmann::json options_report(const bench_options& wanted) {
   nlohmann::json options{{"workload", shares_text(wanted.mix)},
-          {"distribution", distribution_names.at(static_cast<std::size_t>(wanted.mix.spread))},
-          {"objects", wanted.objects},
-          {"value-size", wanted.record.value_size_max()},
-          {"clients", wanted.clients},
-          {"depth", wanted.depth},
-          {"consistency", to_text(wanted.consistency)},
-          {"seed", wanted.seed},
-          {"timeout", to_text(wanted.common.timeout)}};
+                         {"distribution", distribution_names.at(static_cast<std::size_t>(wanted.mix.spread))},
+                         {"objects", wanted.objects},
+                         {"value-size", wanted.record.value_size_max()},
+                         {"clients", wanted.clients},
+                         {"depth", wanted.depth},
+                         {"consistency", to_text(wanted.consistency)},
+                         {"seed", wanted.seed},
+                         {"timeout", to_text(wanted.common.timeout)}};
   if (wanted.peer.address.empty()) options["read-at"] = read_place_names.at(static_cast<std::size_t>(wanted.read_at));
   if (wanted.length) options["duration"] = to_text(*wanted.length);
   if (wanted.operations) options["operations"] = *wanted.operations;

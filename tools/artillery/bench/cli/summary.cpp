@@ -61,7 +61,7 @@ json part_report(const part& one, std::uint64_t rate) {
   };
   for (std::size_t i = 0; i < operation_names.size(); ++i) add(operation_names[i], one.by_operation[i]);
   add("all", one.all());
-  json report{{"from_s", seconds_in(one.from)}, {"until_s", seconds_in(one.until)}, {"epoch", one.system.epoch},
+  json report{{"from_s", seconds_in(one.from)},  {"until_s", seconds_in(one.until)}, {"epoch", one.system.epoch},
               {"replicas", one.system.replicas}, {"durable", one.system.is_durable}, {"operations", std::move(rows)}};
   if (one.system.chains != 0) report["chains"] = one.system.chains;
   if (rate != 0) report["rate"] = rate;
@@ -69,8 +69,12 @@ json part_report(const part& one, std::uint64_t rate) {
 }
 
 json measurement_report(const figures& found) {
-  json report{{"count", found.succeeded()}, {"per_second", found.throughput()}, {"failed", total_of(found.failed)},
-              {"unsent", found.unsent.count()}, {"generator_limited", found.is_generator_limit()}, {"notes", caveats_of(found)}};
+  json report{{"count", found.succeeded()},
+              {"per_second", found.throughput()},
+              {"failed", total_of(found.failed)},
+              {"unsent", found.unsent.count()},
+              {"generator_limited", found.is_generator_limit()},
+              {"notes", caveats_of(found)}};
   if (found.rate != 0) {
     report["rate"] = found.rate;
     report["lateness"] = with_percentiles(json::object(), found.lateness);
@@ -89,17 +93,20 @@ std::vector<std::string> figure_headings(const char* first) {
 }
 
 std::vector<std::string> figure_cells(const json& row, const char* first) {
-  std::vector<std::string> cells{field_text(row, first), field_text(row, "count"), with_decimals(row.at("per_second"), 0)};
+  std::vector<std::string> cells{field_text(row, first), field_text(row, "count"),
+                                 with_decimals(row.at("per_second"), 0)};
   for (const latency_column& each : latency_columns) cells.push_back(latency_cell(row.at(each.field)));
   return cells;
 }
 
 std::string part_text(const json& one) {
-  std::string text = "From " + with_decimals(one.at("from_s"), 2) + " s to " + with_decimals(one.at("until_s"), 2) + " s";
+  std::string text =
+      "From " + with_decimals(one.at("from_s"), 2) + " s to " + with_decimals(one.at("until_s"), 2) + " s";
   if (one.contains("rate")) text += " at a rate of " + field_text(one, "rate");
   if (one.contains("chains") || one.at("epoch") != 0)
-    text += ": " + (one.value("chains", 1) == 1 ? "a chain" : field_text(one, "chains") + " chains") + " of " + field_text(one, "replicas") +
-         (one.at("durable").get<bool>() ? " on disk" : " in memory") + (one.contains("chains") ? "" : ", epoch " + field_text(one, "epoch"));
+    text += ": " + (one.value("chains", 1) == 1 ? "a chain" : field_text(one, "chains") + " chains") + " of " +
+            field_text(one, "replicas") + (one.at("durable").get<bool>() ? " on disk" : " in memory") +
+            (one.contains("chains") ? "" : ", epoch " + field_text(one, "epoch"));
   output::table rows{figure_headings("OPERATION")};
   for (const json& row : one.at("operations")) rows.add(figure_cells(row, "operation"));
   return text + '\n' + rows.text() + '\n';
@@ -128,7 +135,8 @@ std::string caveats_text(const json& summary) {
   if (!summary.at("ended_early").is_null())
     text += "The run ended early. The figures cover the time until the last answer, without operations that failed.\n";
   else if (!is_generator_limit)
-    text += "The load generator was not saturated: it used " + field_text(summary, "load_processor_percent") + " % of a CPU.\n";
+    text += "The load generator was not saturated: it used " + field_text(summary, "load_processor_percent") +
+            " % of a CPU.\n";
   return text;
 }
 
@@ -147,20 +155,20 @@ json summary_of(const bench_options& wanted, const run_outcome& outcome) {
   }
   const system_description& system = outcome.system;
   json summary{{"options", options_report(wanted)},
-          {"command", repeating_command(wanted)},
-          {"encrypted", !wanted.key_file.empty()},
-          {"version", artillery::version_text},
-          {"machine", machine_report()},
-          {"time", time_text()},
-          {"system", {{"name", system.name}, {"version", system.version}, {"guarantees", system.guarantees}}},
-          {"description", load_title(wanted)},
-          {"notes", wanted.notes},
-          {"loading_s", seconds_in(outcome.loading.length())},
-          {"ended_early", outcome.ended_early.empty() ? json(nullptr) : json(outcome.ended_early)},
-          {"absent", absent},
-          {"load_processor_percent", std::llround(100 * processor_share)},
-          {"parts", std::move(parts)},
-          {"measurements", std::move(measurements)}};
+               {"command", repeating_command(wanted)},
+               {"encrypted", !wanted.key_file.empty()},
+               {"version", artillery::version_text},
+               {"machine", machine_report()},
+               {"time", time_text()},
+               {"system", {{"name", system.name}, {"version", system.version}, {"guarantees", system.guarantees}}},
+               {"description", load_title(wanted)},
+               {"notes", wanted.notes},
+               {"loading_s", seconds_in(outcome.loading.length())},
+               {"ended_early", outcome.ended_early.empty() ? json(nullptr) : json(outcome.ended_early)},
+               {"absent", absent},
+               {"load_processor_percent", std::llround(100 * processor_share)},
+               {"parts", std::move(parts)},
+               {"measurements", std::move(measurements)}};
   summary.update(json::parse(result_rows(wanted, outcome).json()));
   return summary;
 }
@@ -170,9 +178,10 @@ std::string summary_text(const json& summary) {
   for (const json& one : summary.at("parts")) text += part_text(one);
   if (summary.at("options").contains("rate")) text += rates_text(summary.at("measurements"));
   const json& system = summary.at("system");
-  return text + "System: " + field_text(system, "name") + ' ' + field_text(system, "version") + ". " + field_text(system, "guarantees") +
-         "\nLoad: " + field_text(summary, "description") + ". Loading took " + with_decimals(summary.at("loading_s"), 2) + " s.\n" +
-         caveats_text(summary) + "To repeat it: " + field_text(summary, "command") + '\n';
+  return text + "System: " + field_text(system, "name") + ' ' + field_text(system, "version") + ". " +
+         field_text(system, "guarantees") + "\nLoad: " + field_text(summary, "description") + ". Loading took " +
+         with_decimals(summary.at("loading_s"), 2) + " s.\n" + caveats_text(summary) +
+         "To repeat it: " + field_text(summary, "command") + '\n';
 }
 
 }  // namespace tool::bench

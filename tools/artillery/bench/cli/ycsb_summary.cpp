@@ -5,7 +5,6 @@
 #include <chrono>
 #include <cmath>
 
-
 namespace tool::bench {
 
 namespace {
@@ -22,10 +21,10 @@ std::string ycsb_latencies(const char* section, const latencies& of) {
   const auto line = [section](const char* measure, artillery::duration time) {
     return ycsb_line(section, measure, std::llround(microseconds_in(time)));
   };
-  return ycsb_line(section, "Operations", of.count()) + ycsb_line(section, "AverageLatency(us)", microseconds_in(of.mean())) +
-         line("MinLatency(us)", of.shortest()) + line("MaxLatency(us)", of.quantile(1000)) +
-         line("50thPercentileLatency(us)", of.quantile(500)) + line("95thPercentileLatency(us)", of.quantile(950)) +
-         line("99thPercentileLatency(us)", of.quantile(990));
+  return ycsb_line(section, "Operations", of.count()) +
+         ycsb_line(section, "AverageLatency(us)", microseconds_in(of.mean())) + line("MinLatency(us)", of.shortest()) +
+         line("MaxLatency(us)", of.quantile(1000)) + line("50thPercentileLatency(us)", of.quantile(500)) +
+         line("95thPercentileLatency(us)", of.quantile(950)) + line("99thPercentileLatency(us)", of.quantile(990));
 }
 
 std::string ycsb_operation(const figures& found, std::size_t kind) {

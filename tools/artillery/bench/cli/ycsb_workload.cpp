@@ -14,11 +14,13 @@ namespace tool::bench {
 namespace {
 
 /// In the order of `operation`.
-constexpr std::array proportion_names{"readproportion", "updateproportion", "insertproportion", "readmodifywriteproportion", "scanproportion"};
+constexpr std::array proportion_names{"readproportion", "updateproportion", "insertproportion",
+                                      "readmodifywriteproportion", "scanproportion"};
 constexpr std::array default_proportions{0.95, 0.05, 0.0, 0.0, 0.0};
 constexpr double weight_max = 1e9;
 constexpr std::array<std::string_view, 2> insert_orders{"hashed", "ordered"};
-constexpr std::array<std::string_view, 2> workload_classes{"site.ycsb.workloads.CoreWorkload", "com.yahoo.ycsb.workloads.CoreWorkload"};
+constexpr std::array<std::string_view, 2> workload_classes{"site.ycsb.workloads.CoreWorkload",
+                                                           "com.yahoo.ycsb.workloads.CoreWorkload"};
 
 class ycsb_interpreter {
 public:
@@ -56,7 +58,8 @@ private:
       const auto given = read_.decimal(proportion_names.at(i), 0, weight_max);
       shares.at(i) = given.value_or(default_proportions.at(i));
       if (!given && shares.at(i) != 0)
-        defaults += std::string{" YCSB's default applies: "} + proportion_names.at(i) + '=' + decimal_text(shares.at(i)) + '.';
+        defaults +=
+            std::string{" YCSB's default applies: "} + proportion_names.at(i) + '=' + decimal_text(shares.at(i)) + '.';
     }
     const double sum = std::accumulate(shares.begin(), shares.end(), 0.0);
     if (sum == 0) read_.refuse("readproportion", "all proportions are 0: expected at least one above 0");
@@ -83,7 +86,8 @@ private:
     const bool has_own_defaults = flags_.contains("--workload");
     if (!is_replaced_by("--distribution", {"requestdistribution"})) {
       if (!has_own_defaults) mix.spread = distribution::uniform;
-      if (const auto index = read_.choice("requestdistribution", distribution_names)) mix.spread = static_cast<distribution>(*index);
+      if (const auto index = read_.choice("requestdistribution", distribution_names))
+        mix.spread = static_cast<distribution>(*index);
     }
     if (!has_own_defaults) mix.scan_length.most = 1000;
     mix.scan_length = read_range("scanlength", "maxscanlength", mix.scan_length, scan_length_max);
@@ -97,7 +101,8 @@ private:
     record_layout& record = options_.record;
     record.has_hashed_keys = read_.choice("insertorder", insert_orders).value_or(0) == 0;
     record.key_digits = read_.number("zeropadding", 0, 200).value_or(1);
-    if (is_replaced_by("--value-size", {"fieldcount", "fieldlength", "minfieldlength", "fieldlengthdistribution"})) return;
+    if (is_replaced_by("--value-size", {"fieldcount", "fieldlength", "minfieldlength", "fieldlengthdistribution"}))
+      return;
     record.fields = read_.number("fieldcount", 1, 100'000).value_or(10);
     record.field_length = read_range("fieldlength", "fieldlength", {}, bench_options::value_size_max / record.fields);
   }
@@ -106,7 +111,8 @@ private:
     constexpr std::uint64_t seconds_max = 86'400;
     if (!is_replaced_by("--objects", {"recordcount", "insertcount"})) {
       const auto records = read_.number("recordcount", 1, bench_options::objects_max);
-      if (!records) throw std::invalid_argument{"the workload has no recordcount: add -p recordcount=N, or --objects N"};
+      if (!records)
+        throw std::invalid_argument{"the workload has no recordcount: add -p recordcount=N, or --objects N"};
       options_.objects = *records;
       if (read_.number("insertcount", 0, bench_options::objects_max).value_or(*records) != *records)
         read_.refuse("insertcount", "not supported, since each run loads all of its records: set only recordcount");
@@ -118,9 +124,11 @@ private:
       if (const auto rate = read_.number("target", 0, bench_options::rate_max).value_or(0)) options_.rates = {rate};
     }
     if (is_replaced_by("--duration", {"maxexecutiontime", "operationcount"})) return;
-    if (const auto seconds = read_.number("maxexecutiontime", 0, seconds_max).value_or(0)) options_.length = std::chrono::seconds{seconds};
+    if (const auto seconds = read_.number("maxexecutiontime", 0, seconds_max).value_or(0))
+      options_.length = std::chrono::seconds{seconds};
     if (is_replaced_by("--operations", {"operationcount"})) return;
-    if (const auto count = read_.number("operationcount", 0, bench_options::operations_max).value_or(0)) options_.operations = count;
+    if (const auto count = read_.number("operationcount", 0, bench_options::operations_max).value_or(0))
+      options_.operations = count;
     if (!options_.length && !options_.operations)
       options_.notes.push_back("Neither operationcount nor maxexecutiontime sets a limit, so a measurement takes " +
                                to_text(bench_options::default_length) + '.');
@@ -134,7 +142,9 @@ private:
     if (read_.boolean("dataintegrity").value_or(false))
       read_.refuse("dataintegrity", "not supported, since values are not verified: remove it");
     if (!read_.boolean("dotransactions").value_or(true))
-      read_.refuse("dotransactions", "not supported, since each run loads, measures and erases: to measure inserts, use --workload insert=100");
+      read_.refuse(
+          "dotransactions",
+          "not supported, since each run loads, measures and erases: to measure inserts, use --workload insert=100");
     // Variants of YCSB have another skew, and further operations such as deletes.
     if (read_.decimal("zipfianconstant", 0, weight_max).value_or(0.99) != 0.99)
       read_.refuse("zipfianconstant", "not supported: expected 0.99");
@@ -145,10 +155,11 @@ private:
   }
 
   void note_whole_updates() {
-    const bool has_updates = options_.mix.share_of(operation::update) + options_.mix.share_of(operation::read_update) > 0;
+    const bool has_updates =
+        options_.mix.share_of(operation::update) + options_.mix.share_of(operation::read_update) > 0;
     if (!read_.boolean("writeallfields").value_or(false) && has_updates && options_.record.fields > 1)
-      options_.notes.push_back("A record is one value, so an update writes all " + std::to_string(options_.record.fields) +
-                               " fields, as with writeallfields=true.");
+      options_.notes.push_back("A record is one value, so an update writes all " +
+                               std::to_string(options_.record.fields) + " fields, as with writeallfields=true.");
   }
 
   /// The notes leave out the values, which may be passwords.
@@ -187,7 +198,8 @@ std::map<std::string, std::string> properties_of(const workload& mix, const reco
     if (range.least != 1) all["min" + name] = std::to_string(range.least);
   };
   for (std::size_t i = 0; i < mix.shares.size(); ++i) {
-    if (mix.shares.at(i) != 0 || default_proportions.at(i) != 0) all[proportion_names.at(i)] = decimal_text(mix.shares.at(i) / 100);
+    if (mix.shares.at(i) != 0 || default_proportions.at(i) != 0)
+      all[proportion_names.at(i)] = decimal_text(mix.shares.at(i) / 100);
   }
   if (mix.share_of(operation::scan) > 0) add_range("scanlength", "maxscanlength", mix.scan_length);
   if (mix.spread == distribution::hotspot) {
