@@ -200,6 +200,7 @@ void add_bench_command(CLI::App& app, std::optional<command>& chosen) {
   options.common.timeout = std::chrono::seconds{30};  // longer than a failover
   add_timeout_option(*measure, options.common);
   add_common_options(*measure, options.common);
+  add_bench_report_command(*measure, chosen);
   measure->callback([measure, given, &chosen] {
     if (measure->get_subcommands().empty())
       chosen = make_command<bench::run_bench>(complete_bench_options(*measure, *given));
