@@ -1,12 +1,10 @@
-#include "artillery_clients.hpp"
-
+#include <array>
 #include <asio/detached.hpp>
-#include <cstdint>
-#include <memory>
+#include <stdexcept>
 #include <utility>
 
 #include "artillery/replication.hpp"
-#include "exit_code.hpp"
+#include "clients.hpp"
 
 namespace peers::storage {
 
@@ -14,78 +12,95 @@ namespace replication = artillery::replication;
 
 namespace {
 
-enum class call : std::uint8_t { put, get };
-
-class artillery_client final : public writer {
+class artillery_client final : public client {
 public:
-  artillery_client(std::shared_ptr<replication::client> client, call calls, const payload& what, acknowledged done)
-      : calls_{calls},
-        what_{what},
-        done_{std::move(done)},
-        value_{std::string(what.value_size, 'v')},
-        client_{std::move(client)} {}
+  artillery_client(std::shared_ptr<replication::client> chain, const workload& work, completed done)
+      : work_{work}, done_{std::move(done)}, value_{std::string(work.value_size, 'v')}, chain_{std::move(chain)} {}
 
-  void write(std::size_t count) override {
+  void send(std::size_t count) override {
     const artillery::time_point now = artillery::clock::now();
-    for (std::size_t i = 0; i < count; ++i) calls_ == call::put ? put(now) : get(now);
+    for (std::size_t i = 0; i < count; ++i) send_one(now);
   }
 
 private:
-  void put(artillery::time_point now) {
-    client_->async_put(what_.next_key(sent_), value_, [this, now](std::error_code error, const auto&) {
-      if (error == asio::error::operation_aborted) return;
-      if (error) throw tool::failure{tool::exit_code::failed, "artillery refused a write: " + error.message()};
-      done_(now, 1);
-    });
+  /// Returns false if the client has been destroyed. Throws for other errors.
+  static bool succeeded(std::error_code error) {
+    if (error && error != asio::error::operation_aborted) throw std::runtime_error{"artillery: " + error.message()};
+    return !error;
   }
 
-  void get(artillery::time_point now) {
-    client_->async_read(what_.next_key(sent_), replication::strong,
-                        [this, now](std::error_code error, const replication::read_result& read) {
-                          if (error == asio::error::operation_aborted) return;
-                          if (error || !read.found()) {
-                            throw tool::failure{tool::exit_code::failed, "a read of artillery failed: " +
-                                                                             (error ? error.message() : "no object")};
-                          }
-                          done_(now, 1);
+  void send_one(artillery::time_point now) {
+    const auto report = [this, now](std::error_code error, const auto&) {
+      if (succeeded(error)) done_(now, 1);
+    };
+    switch (work_.kind) {
+      case operation::write: return chain_->async_put(work_.next_key(), value_, report);
+      case operation::read: return read(now);
+      case operation::transaction: {
+        replication::transaction together;
+        for (std::size_t i = 0; i < objects_per_transaction; ++i) together.put(work_.next_key(), value_);
+        return chain_->async_transact(std::move(together), report);
+      }
+      case operation::expiring_write:
+        return chain_->async_put(work_.next_key(), value_, replication::expires_after(object_lifetime), report);
+      case operation::watch:
+        for (replication::watch& each : watches_) start(each);
+    }
+  }
+
+  void read(artillery::time_point now) {
+    chain_->async_read(work_.next_key(), replication::strong,
+                       [this, now](std::error_code error, const replication::read_result& result) {
+                         if (!succeeded(error)) return;
+                         if (!result.found()) throw std::runtime_error{"artillery: an object is missing"};
+                         done_(now, 1);
+                       });
+  }
+
+  void start(replication::watch& watch) {
+    chain_->async_watch(replication::key_range::only(workload{}.next_key()),
+                        [this, &watch](std::error_code error, replication::watch started) {
+                          if (!succeeded(error)) return;
+                          watch = std::move(started);
+                          follow(watch);
+                          done_({}, 0);
                         });
   }
 
-  call calls_;
-  payload what_;
-  acknowledged done_;
-  artillery::bytes value_;
-  std::size_t sent_ = 0;
-  std::shared_ptr<replication::client> client_;
-};
+  void follow(replication::watch& watch) {
+    watch.async_next([this, &watch](std::error_code error, const replication::change_batch& batch) {
+      if (!succeeded(error)) return;
+      follow(watch);
+      if (!batch.changes.empty()) done_({}, batch.changes.size());
+    });
+  }
 
-writer_maker artillery_clients(const std::string& cluster, const std::vector<artillery::endpoint>& chain, call calls,
-                               client_use use, payload what) {
-  replication::client_config config;
-  config.cluster = cluster;
-  config.replicas = chain;
-  std::weak_ptr<replication::client> latest;  // a client must not outlive the io_context of its load
-  return [config, calls, use, what, latest](asio::io_context& io, writer::acknowledged done) mutable {
-    auto client = use == client_use::shared ? latest.lock() : nullptr;
-    if (!client) {
-      client = std::make_shared<replication::client>(io.get_executor(), config);
-      client->async_run(asio::detached);
-      latest = client;
-    }
-    return std::make_unique<artillery_client>(std::move(client), calls, what.for_next_client(), std::move(done));
-  };
-}
+  workload work_;
+  completed done_;
+  artillery::bytes value_;
+  std::shared_ptr<replication::client> chain_;
+  std::array<replication::watch, watchers_per_client> watches_;
+};
 
 }  // namespace
 
-writer_maker artillery_writers(const std::string& cluster, const std::vector<artillery::endpoint>& chain,
-                               const payload& what) {
-  return artillery_clients(cluster, chain, call::put, client_use::separate, what);
-}
-
-writer_maker artillery_readers(const std::string& cluster, const std::vector<artillery::endpoint>& chain,
-                               client_use use, const payload& what) {
-  return artillery_clients(cluster, chain, call::get, use, what);
+client_maker artillery_clients(const std::string& cluster, const std::vector<artillery::endpoint>& chain, workload work,
+                               client_use use) {
+  replication::client_config config;
+  config.cluster = cluster;
+  config.replicas = chain;
+  // A reply waits unread during the turns of the other systems. That must not make the client retry elsewhere.
+  config.attempt_timeout = std::chrono::seconds{2};
+  std::weak_ptr<replication::client> latest;  // a client must not outlive the io_context of its load
+  return [config, use, work, latest](asio::io_context& io, client::completed done) mutable {
+    auto used = use == client_use::shared ? latest.lock() : nullptr;
+    if (!used) {
+      used = std::make_shared<replication::client>(io.get_executor(), config);
+      used->async_run(asio::detached);
+      latest = used;
+    }
+    return std::make_unique<artillery_client>(std::move(used), work.for_next_client(), std::move(done));
+  };
 }
 
 }  // namespace peers::storage

@@ -4,8 +4,8 @@
 //
 //   bare_replica memory|sync|thread PLACE FIRST_PORT FILE
 //
-// The head takes SET and WAIT in the protocol of Redis. A SET may have a port as its fourth word. The tail then
-// answers it, on the connection that it has from this port.
+// The head takes SET in the Redis protocol. If a SET has a fourth word, the tail replies to the client that has sent it
+// SUBSCRIBE. The head then sends its own replies late and in bulk, so that they cost almost nothing.
 
 #include <sys/eventfd.h>
 #include <unistd.h>
@@ -126,18 +126,17 @@ private:
   /// About as large as that of a real record. Key and value follow.
   struct record {
     std::uint32_t size;
-    std::uint32_t answered_at;  // port of the client's connection to the tail; 0: the head answers
+    std::uint32_t tail_answers;  // 0: the head answers
     std::uint64_t number;
   };
   struct answer {
     int connection;
     std::uint64_t after;  // this record is committed
-    std::string_view text;
   };
   static constexpr std::string_view stored = "+OK\r\n";
 
   void read(int from) {
-    if (from == listener_) return accept();
+    if (from == listener_) return poller_.watch(bare::checked(::accept(listener_, nullptr, nullptr), "accept"));
     if (disk_ && from == disk_->synced()) {
       eventfd_t count = 0;
       bare::checked(::eventfd_read(from, &count), "eventfd_read");
@@ -155,32 +154,30 @@ private:
     received.erase(0, received.size() - rest.size());
   }
 
-  void accept() {
-    sockaddr_in from{};
-    socklen_t size = sizeof from;
-    const int made = bare::checked(::accept(listener_, reinterpret_cast<sockaddr*>(&from), &size), "accept");
-    clients_[ntohs(from.sin_port)] = made;
-    poller_.watch(made);
-  }
-
   void close(int client) {
     std::erase_if(answers_, [client](const answer& each) { return each.connection == client; });
-    std::erase_if(clients_, [client](const auto& each) { return each.second == client; });
+    if (client == subscriber_) subscriber_ = -1;
+    late_answers_.erase(client);
     received_.erase(client);
     ::close(client);
   }
 
   void take_requests(int from, std::string_view& text) {
     for (bare::request words; bare::take_request(text, words);) {
-      if (words[0] == "WAIT") {
-        answers_.push_back({from, last_, ":2\r\n"});
+      if (words[0] == "SUBSCRIBE") {
+        subscriber_ = from;
+        bare::send_and_clear(from, out_.append(stored));
         continue;
       }
-      record made{static_cast<std::uint32_t>(words[1].size() + words[2].size()), 0, ++last_};
-      std::from_chars(words[3].data(), words[3].data() + words[3].size(), made.answered_at);
+      const record made{static_cast<std::uint32_t>(words[1].size() + words[2].size()), words[3].empty() ? 0U : 1U,
+                        ++last_};
       append_header(records_, made);
       records_.append(words[1]).append(words[2]);
-      if (made.answered_at == 0) answers_.push_back({from, last_, stored});
+      if (made.tail_answers == 0) {
+        answers_.push_back({from, last_});
+      } else if (late_answers_[from].append(stored).size() > 1024) {
+        bare::send_and_clear(from, late_answers_[from]);
+      }
     }
   }
 
@@ -200,9 +197,8 @@ private:
     while (!records.empty()) {
       const auto each = header_of<record>(records);
       records.remove_prefix(sizeof each + each.size);
-      is_head_waiting_ |= each.answered_at == 0;
-      if (const auto client = clients_.find(each.answered_at); client != clients_.end())
-        answers_.push_back({client->second, each.number, stored});
+      is_head_waiting_ |= each.tail_answers == 0;
+      if (each.tail_answers != 0 && subscriber_ >= 0) answers_.push_back({subscriber_, each.number});
     }
   }
 
@@ -247,7 +243,7 @@ private:
       const int to = answers_.front().connection;
       for (; !answers_.empty() && answers_.front().after <= committed_ && answers_.front().connection == to;
            answers_.pop_front())
-        out_ += answers_.front().text;
+        out_ += stored;
       bare::send_and_clear(to, out_);
     }
   }
@@ -266,8 +262,9 @@ private:
   bare::poller poller_;
   std::optional<peers::ring_file> file_;
   std::optional<disk_thread> disk_;
-  std::unordered_map<int, std::string> received_;   // incomplete requests and frames
-  std::unordered_map<std::uint32_t, int> clients_;  // by their ports
+  std::unordered_map<int, std::string> received_;  // incomplete requests and frames
+  std::unordered_map<int, std::string> late_answers_;
+  int subscriber_ = -1;
   std::deque<answer> answers_;
   std::string records_;  // those after `passed_on_`
   std::string out_;

@@ -1,25 +1,13 @@
 #pragma once
 
-#include <cstddef>
-#include <vector>
+#include "trial.hpp"
 
-#include "comparison.hpp"
-#include "load.hpp"
-#include "place.hpp"
-#include "turns.hpp"
-
-/// The measurements of README.md. Each starts its own servers. They throw tool::failure.
+/// The trials of README.md.
 namespace peers::storage {
 
-/// What a measurement is compared with, beside its floors.
-enum class beside : bool { floors, peers };
-
-[[nodiscard]] std::vector<comparison> durable_writes(const place& at, const std::vector<load>& loads, turn_plan plan,
-                                                     beside others);
-[[nodiscard]] std::vector<comparison> restarts(const place& at, std::size_t objects, std::size_t rounds, beside others);
-/// Compares the latency of writes while a replica copies its objects to its log with the latency before. A round has
-/// one copy.
-[[nodiscard]] std::vector<comparison> writes_during_copies(const place& at, std::size_t rounds);
-[[nodiscard]] std::vector<comparison> growth(const place& at, std::size_t overwrites);
+void durable_writes(trial_context& trial);
+void restarts(trial_context& trial);
+void writes_during_checkpoints(trial_context& trial);
+void growth(trial_context& trial);
 
 }  // namespace peers::storage

@@ -1,49 +1,74 @@
 #pragma once
 
+#include <sys/types.h>
+
 #include <chrono>
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
-#include "artillery/clock.hpp"
-#include "measurement.hpp"
-#include "processor_time.hpp"
-#include "writer.hpp"
+#include "clients.hpp"
+#include "place.hpp"
+#include "results/row.hpp"
 
 namespace peers::storage {
 
-/// Waits for this time. Throws tool::failure once `interrupt`, such as a signalfd, is readable.
-void pause(int interrupt, artillery::duration length);
-
-/// Clients that write at the same time, and how many writes each of them keeps pending.
+/// A closed-loop load.
 struct load {
   std::size_t clients = 1;
-  std::size_t depth = 1;
-  /// Time after the first answer that `measure` does not count, since it has the first sessions and elections.
+  std::size_t depth = 1;  ///< operations that each client keeps in flight
+  /// Length of a turn in `take_turns`. It must be several times the latency of the slowest system.
+  artillery::duration turn = std::chrono::milliseconds{80};
+  /// Time after the first reply that does not count.
   artillery::duration warm_up = std::chrono::milliseconds{300};
 
-  /// Such as "1 client, 64 deep".
+  /// Such as "4 clients, pipeline depth 64".
   [[nodiscard]] std::string text() const;
 };
 
-/// Called for each acknowledged write or batch.
-using observer = std::function<void(artillery::time_point began, artillery::time_point ended, std::size_t writes)>;
+struct schedule {
+  std::size_t rounds = 5;
+  artillery::duration round = std::chrono::milliseconds{700};  ///< time of each contender in a round
+};
 
-/// Writes until `goes_on` returns false, which is asked now and then. `interrupt`: as for `pause`.
-void write_while(const writer_maker& make, const load& wanted, int interrupt, const observer& see,
-                 const std::function<bool()>& goes_on);
+/// The figures of one contender in one round.
+struct measurement {
+  double per_second = 0;
+  std::map<double, double> latencies = {};  ///< percentiles, in microseconds
+  double server_time = 0;                   ///< CPU microseconds of all servers per operation
+  double generator_cpu = 0;                 ///< share of one CPU that the clients used
+  double busiest_thread = 0;                ///< its percentage of the CPU time of the two busiest server threads
+  double background_per_second = 0;
+};
 
-/// Writes this many objects as fast as one client can.
-void fill(const writer_maker& make, int interrupt, std::size_t count);
+/// A system under a load.
+struct contender {
+  results::row row;  ///< the fields that describe the system, and its targets
+  client_maker clients = {};
+  std::vector<pid_t> processes = {};  ///< whose CPU time counts
+  std::size_t load_factor = 1;        ///< multiplies the number of clients
+  /// Makes one more client, which paces itself after the first `send`. Its operations are counted separately.
+  client_maker background = {};
+  /// Replaces the clients of a floor that measures itself. It runs for the given time, and returns its rate.
+  std::function<double(artillery::duration)> measure_rate = {};
+  std::vector<measurement> rounds = {};
+};
 
-/// Writes for this time, after the warm-up. `servers`: the processes whose processor time counts.
-[[nodiscard]] measurement measure(const writer_maker& make, const load& wanted, const std::vector<pid_t>& servers,
-                                  int interrupt, artillery::duration length);
+/// Measures the contenders in short turns, so that all meet the same changes in the speed of a shared host. The clients
+/// stay connected. Between their turns they read no replies, and so send nothing.
+void take_turns(const place& at, const schedule& plan, const load& with, std::vector<contender>& contenders);
 
-/// What the disk allows three replicas: each appends the bytes of a group to a file of its own and syncs it, all at the
-/// same time. The next group begins when all three have finished.
-[[nodiscard]] measurement append_and_sync(const std::string& directory, std::size_t group, std::size_t record_size,
-                                          artillery::duration length);
+/// Measures the contenders one after another, for loads that cannot be suspended. Each measurement has new clients,
+/// takes twice `plan.round`, and is followed by a pause as long as the warm-up.
+void run_in_sequence(const place& at, const schedule& plan, const load& with, std::vector<contender>& contenders);
+
+/// Runs a load until `goes_on` returns false, which is called every few milliseconds.
+void run_while(const place& at, const client_maker& make, const load& with, const client::completed& observe,
+               const std::function<bool()>& goes_on);
+
+/// Completes exactly this many operations, as fast as one client can.
+void fill(const place& at, const client_maker& make, std::size_t count);
 
 }  // namespace peers::storage

@@ -1,74 +1,47 @@
 #include "place.hpp"
 
+#include <poll.h>
 #include <unistd.h>
 
-#include <cstdlib>
 #include <filesystem>
-#include <sstream>
-#include <utility>
-
-#include "child.hpp"
-#include "exit_code.hpp"
+#include <stdexcept>
 
 namespace peers::storage {
-namespace {
 
-constexpr const char* unpacked_programs = PEERS_DIRECTORY "/storage-peers/usr/bin";
+std::string place::new_directory() const {
+  for (std::size_t number = 0;; ++number) {
+    std::string path = directory + '/' + std::to_string(number);
+    if (std::filesystem::create_directory(path)) return path;
+  }
+}
+
+bool place::is_interrupted(artillery::duration within) const {
+  pollfd watched{interrupt, POLLIN, 0};
+  return ::poll(&watched, 1, static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(within).count())) > 0;
+}
+
+void place::pause(artillery::duration length) const {
+  if (is_interrupted(length)) throw std::runtime_error{"interrupted"};
+}
+
+void place::wait_until(const std::string& awaited, const std::function<bool()>& holds) const {
+  for (const auto deadline = artillery::clock::now() + wait_limit; !holds(); pause(std::chrono::milliseconds{2})) {
+    if (artillery::clock::now() > deadline) throw std::runtime_error{"timed out waiting for " + awaited};
+  }
+}
 
 std::string first_program_of(const std::vector<std::string>& paths) {
   for (const std::string& each : paths) {
     if (::access(each.c_str(), X_OK) == 0) return each;
   }
-  throw tool::failure{tool::exit_code::failed, "there is no " + paths.back() + "; './dev bench' with --peers gets it"};
+  throw std::runtime_error{"there is no " + paths.back() + "; './dev bench' with --peers installs it"};
 }
 
-}  // namespace
-
-place place::below(const std::string& name) const {
-  place made = *this;
-  std::size_t number = 0;
-  made.directory = directory + '/' + name;
-  while (!std::filesystem::create_directory(made.directory))
-    made.directory = directory + '/' + name + std::to_string(++number);
-  return made;
-}
-
-std::string built_command() {
-  return ARTILLERY_COMMAND;
-}
-
-std::vector<program> builds_of(const std::string& ours, const std::string& other) {
-  std::vector<program> all{{"ours", std::filesystem::absolute(ours)}};
-  if (!other.empty()) all.push_back({"other", std::filesystem::absolute(other)});
-  return all;
-}
-
-program find_redis(const std::string& remarks_file) {
-  std::vector<std::string> paths;
-  const char* const search_path = std::getenv("PATH");
-  std::istringstream folders{search_path == nullptr ? "" : search_path};
-  for (std::string each; std::getline(folders, each, ':');) paths.push_back(each + "/valkey-server");
-  paths.emplace_back(PEERS_DIRECTORY "/valkey/bin/valkey-server");
-  paths.push_back(std::string{unpacked_programs} + "/redis-server");
-  const std::string path = first_program_of(paths);
-
-  demo::child asked{{path, "--version"}, remarks_file};
-  (void)asked.wait();
-  std::istringstream words{asked.take_line().value_or("")};  // such as "Valkey server v=9.1.0 sha=…"
-  std::string name;
-  std::string version;
-  words >> name >> version >> version;
-  if (!version.starts_with("v=")) throw tool::failure{tool::exit_code::failed, path + " --version names no version"};
-  return {name + ' ' + version.substr(2), path};
-}
-
-std::string find_etcd() {
-  return first_program_of({std::string{unpacked_programs} + "/etcd"});
-}
-
-std::uint16_t unused_ports(std::size_t count) {
-  static std::size_t next = 10'000;  // above etcd's ports, and below those that the kernel chooses
-  return static_cast<std::uint16_t>(std::exchange(next, next + count));
+std::vector<std::uint16_t> unused_ports(std::size_t count) {
+  static std::uint16_t next = 10'000;  // below the ports that the kernel chooses
+  std::vector<std::uint16_t> ports(count);
+  for (std::uint16_t& each : ports) each = next++;
+  return ports;
 }
 
 }  // namespace peers::storage

@@ -1,45 +1,41 @@
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
+#include "artillery/clock.hpp"
+
 namespace peers::storage {
 
-/// Number of servers of a product, unless a measurement says otherwise.
+/// Number of servers of a system, unless a trial says otherwise.
 inline constexpr std::size_t replicas = 3;
+inline constexpr const char* loopback = "127.0.0.1";
+/// How long a server may take to start, or to reply.
+inline constexpr std::chrono::seconds wait_limit{60};
 
-/// A program, and its name in the output.
-struct program {
-  std::string name;
-  std::string path;
-};
-
-/// Where servers run, and from which programs.
+/// Where servers run.
 struct place {
   std::string directory;  ///< for data and logs
   int interrupt = -1;     ///< descriptor that becomes readable to end the run
-  /// `artillery` commands: "ours", and perhaps "other".
-  std::vector<program> builds = {};
-  program redis = {};  ///< Valkey or Redis, with its version
 
-  /// Makes a new directory in this one, whose name begins with `name`.
-  [[nodiscard]] place below(const std::string& name) const;
+  /// Makes a new directory in this one, and returns its path.
+  [[nodiscard]] std::string new_directory() const;
+  /// Waits for at most this time. Returns whether the run is interrupted.
+  [[nodiscard]] bool is_interrupted(artillery::duration within = {}) const;
+  /// Waits for this time. Throws if the run is interrupted.
+  void pause(artillery::duration length) const;
+  /// Polls a condition. Throws after `wait_limit`, or if the run is interrupted.
+  void wait_until(const std::string& awaited, const std::function<bool()>& holds) const;
 };
 
-/// The `artillery` command that was built with this benchmark.
-[[nodiscard]] std::string built_command();
-/// Returns the builds of `place`. `other` may be empty.
-[[nodiscard]] std::vector<program> builds_of(const std::string& ours, const std::string& other);
+/// Returns the first of these paths that is a program. Throws if there is none.
+[[nodiscard]] std::string first_program_of(const std::vector<std::string>& paths);
 
-/// Looks for `valkey-server` on the path, then where `./dev bench` installs it, and then for Debian's Redis. Throws
-/// tool::failure if there is none.
-[[nodiscard]] program find_redis(const std::string& remarks_file);
-/// Returns the path of Debian's etcd. Throws tool::failure if it is missing.
-[[nodiscard]] std::string find_etcd();
-
-/// Returns the first of `count` ports that no earlier call has returned. The benchmark has a network of its own.
-[[nodiscard]] std::uint16_t unused_ports(std::size_t count);
+/// Returns consecutive ports that no earlier call has returned. The benchmark has its own network namespace.
+[[nodiscard]] std::vector<std::uint16_t> unused_ports(std::size_t count);
 
 }  // namespace peers::storage

@@ -65,25 +65,23 @@ double processor_seconds(const std::vector<pid_t>& processes) {
   return sum;
 }
 
-server_time time_of(const std::vector<pid_t>& servers) {
-  server_time found{processor_seconds(servers), {}};
-  for (const pid_t each : servers) {
+thread_times thread_seconds(const std::vector<pid_t>& processes) {
+  thread_times found;
+  for (const pid_t each : processes) {
     for (const auto& task : std::filesystem::directory_iterator{"/proc/" + std::to_string(each) + "/task"}) {
       std::ifstream file{task.path() / "schedstat"};
       if (double running = 0; file >> running)
-        found.threads[std::stoi(task.path().filename().string())] = running / nanoseconds_per_second;
+        found[std::stoi(task.path().filename().string())] = running / nanoseconds_per_second;
     }
   }
   return found;
 }
 
-void add_server_time(measurement& into, const server_time& before, const server_time& after) {
-  into.processor = microseconds_per_second * (after.total - before.total) / std::max(into.operations, 1.0);
+double busiest_thread_percent(const thread_times& before, const thread_times& after) {
   std::vector<double> used{0, 0};
-  for (const auto& [thread, time] : after.threads)
-    used.push_back(before.threads.contains(thread) ? time - before.threads.at(thread) : time);
+  for (const auto& [thread, time] : after) used.push_back(before.contains(thread) ? time - before.at(thread) : time);
   std::sort(used.begin(), used.end(), std::greater{});
-  into.thread_share = used[0] > 0 ? used[0] / (used[0] + used[1]) : 0;
+  return used[0] > 0 ? 100 * used[0] / (used[0] + used[1]) : 0;
 }
 
 other_programs::other_programs() : began_{artillery::clock::now()}, used_before_{foreign_seconds()} {}

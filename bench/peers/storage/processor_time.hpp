@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "artillery/clock.hpp"
-#include "measurement.hpp"
 
 namespace peers::storage {
 
@@ -22,16 +21,13 @@ namespace peers::storage {
 /// Processor time that these processes have used together.
 [[nodiscard]] double processor_seconds(const std::vector<pid_t>& processes);
 
-/// Processor time that servers have used, in seconds.
-struct server_time {
-  double total = 0;
-  std::map<pid_t, double> threads;
-};
+/// CPU seconds by thread id.
+using thread_times = std::map<pid_t, double>;
 
-[[nodiscard]] server_time time_of(const std::vector<pid_t>& servers);
+[[nodiscard]] thread_times thread_seconds(const std::vector<pid_t>& processes);
 
-/// Sets `processor` and `thread_share`. `into.operations` must be the operations between both readings.
-void add_server_time(measurement& into, const server_time& before, const server_time& after);
+/// Returns the busiest thread's percentage of the CPU time that the two busiest used between these readings.
+[[nodiscard]] double busiest_thread_percent(const thread_times& before, const thread_times& after);
 
 /// Measures the processor time of all processes except this one, its children and the kernel's threads.
 class other_programs {

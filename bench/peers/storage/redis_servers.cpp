@@ -1,92 +1,88 @@
-#include <asio/buffer.hpp>
-#include <asio/io_context.hpp>
-#include <asio/ip/tcp.hpp>
-#include <asio/write.hpp>
-#include <chrono>
 #include <csignal>
+#include <cstdlib>
+#include <sstream>
+#include <stdexcept>
 
-#include "exit_code.hpp"
-#include "load.hpp"
-#include "redis_writer.hpp"
 #include "servers.hpp"
 
 namespace peers::storage {
-
-using namespace std::chrono_literals;
-
 namespace {
 
-/// Returns an empty text if the server does not answer.
-std::string answer_of(std::uint16_t port, std::string_view request) {
-  asio::io_context io;
-  asio::ip::tcp::socket socket{io};
-  std::error_code error;
-  socket.connect({asio::ip::address_v4::loopback(), port}, error);
-  std::string answer(4096, '\0');
-  if (!error) asio::write(socket, asio::buffer(request), error);
-  if (!error) answer.resize(socket.read_some(asio::buffer(answer), error));
-  return error ? std::string{} : answer;
+/// Looks for Valkey on the path, then where `./dev bench` installs it, and then for Debian's Redis.
+std::string find_redis() {
+  std::vector<std::string> paths;
+  const char* const search_path = std::getenv("PATH");
+  std::istringstream folders{search_path == nullptr ? "" : search_path};
+  for (std::string each; std::getline(folders, each, ':');) paths.push_back(each + "/valkey-server");
+  paths.emplace_back(PEERS_DIRECTORY "/valkey/bin/valkey-server");
+  paths.emplace_back(PEERS_DIRECTORY "/storage-peers/usr/bin/redis-server");
+  return first_program_of(paths);
+}
+
+results::row name_and_version(const place& at, const std::string& program) {
+  demo::child asked{{program, "--version"}, at.directory + "/redis.log"};
+  (void)asked.wait();
+  std::istringstream words{asked.take_line().value_or("")};  // such as "Valkey server v=9.1.0 sha=…"
+  std::string name;
+  std::string version;
+  words >> name >> version >> version;
+  if (!version.starts_with("v=")) throw std::runtime_error{program + " --version names no version"};
+  return {.system = name, .version = version.substr(2)};
 }
 
 }  // namespace
 
-redis_servers::redis_servers(const place& at, std::size_t count, const payload& what, bool is_durable)
-    : port_{unused_ports(count)}, interrupt_{at.interrupt}, remarks_{at.directory + "/redis.log"}, what_{what} {
-  for (std::size_t i = 0; i < count; ++i) {
-    const std::string port = std::to_string(port_ + i);
-    directories_.push_back(at.below("redis").directory);
-    words_.push_back({at.redis.path, "--port", port, "--bind", "127.0.0.1", "--dir", directories_.back(),
-                      "--appendonly", is_durable ? "yes" : "no", "--appendfsync", "always", "--save", "",
-                      "--repl-diskless-sync-delay", "0", "--loglevel", "warning"});
-    if (i != 0) words_.back().insert(words_.back().end(), {"--replicaof", "127.0.0.1 " + std::to_string(port_)});
+redis_servers::redis_servers(const place& at, std::size_t count, durability mode)
+    : at_{at}, ports_{unused_ports(count)} {
+  const std::string program = find_redis();
+  const bool is_durable = mode == durability::fsync;
+  row_ = name_and_version(at, program);
+  row_.guarantees =
+      is_durable ? "writes wait for all replicas (WAIT), each with appendfsync always"
+                 : "writes wait for all replicas (WAIT), no fsync; reads at the primary can see unreplicated writes";
+  for (const std::uint16_t port : ports_) {
+    commands_.push_back({program, "--port", std::to_string(port), "--bind", loopback, "--dir", at.new_directory(),
+                         "--appendonly", is_durable ? "yes" : "no", "--appendfsync", "always", "--save", "",
+                         "--repl-diskless-sync-delay", "0", "--loglevel", "warning"});
+    if (port != ports_.front())
+      commands_.back().insert(commands_.back().end(), {"--replicaof", loopback, std::to_string(ports_.front())});
   }
   start();
+  fill(at, under({}).clients, 1);  // its WAIT returns when the replicas are connected
 }
 
 void redis_servers::start() {
-  processes_.clear();
-  for (const auto& words : words_) processes_.push_back(std::make_unique<demo::child>(words, remarks_));
-  wait_until_loaded();
-}
-
-void redis_servers::wait_until_loaded() const {
-  const artillery::time_point deadline = artillery::clock::now() + start_limit;
-  for (std::size_t i = 0; i < processes_.size(); ++i) {
-    while (!answer_of(static_cast<std::uint16_t>(port_ + i), "PING\r\n").starts_with("+PONG")) {
-      if (!processes_[i]->running() || artillery::clock::now() > deadline)
-        throw tool::failure{tool::exit_code::failed, words_[i].front() + " did not start"};
-      pause(interrupt_, 2ms);
-    }
+  running_.clear();
+  for (std::size_t i = 0; i < ports_.size(); ++i) {
+    demo::child& started = running_.emplace_back(commands_[i], at_.directory + "/redis.log");
+    at_.wait_until(row_.system + " to start", [&] {
+      if (!started.running()) throw std::runtime_error{commands_[i].front() + " exited at its start"};
+      return ask_redis(ports_[i], {"PING"}) == "PONG";
+    });
   }
 }
 
-/// The first `WAIT` of a client ends when the replicas are connected.
-writer_maker redis_servers::clients() const {
-  return redis_writers(port_, processes_.size() - 1, what_);
+contender redis_servers::under(const workload& work) const {
+  return {row_, redis_clients({ports_.front()}, work, ports_.size() - 1), pids_of(running_)};
 }
 
-std::vector<pid_t> redis_servers::processes() const {
-  std::vector<pid_t> found;
-  for (const auto& each : processes_) found.push_back(each->pid());
-  return found;
-}
-
-std::vector<std::string> redis_servers::directories() const {
-  return directories_;
+contender redis_servers::without_wait(const workload& work) const {
+  contender made{row_, redis_clients({ports_.front()}, work), pids_of(running_)};
+  made.row.guarantees = "writes wait for no replica (asynchronous replication)";
+  return made;
 }
 
 void redis_servers::wait_until_at_rest() const {
-  const artillery::time_point deadline = artillery::clock::now() + start_limit;
-  do {
-    if (artillery::clock::now() > deadline) throw tool::failure{tool::exit_code::failed, "a rewrite does not end"};
-    pause(interrupt_, 150ms);  // a server looks every 100 ms whether a rewrite is due
-  } while (answer_of(port_, "INFO persistence\r\n").find("aof_rewrite_in_progress:0") == std::string::npos);
+  at_.wait_until("the end of a log rewrite", [this] {
+    at_.pause(std::chrono::milliseconds{150});  // a server checks every 100 ms whether a rewrite is due
+    return ask_redis(ports_.front(), {"INFO", "persistence"}).find("aof_rewrite_in_progress:0") != std::string::npos;
+  });
 }
 
 artillery::duration redis_servers::restart() {
-  for (const auto& each : processes_) {
-    each->signal(SIGKILL);
-    (void)each->wait();
+  for (demo::child& each : running_) {
+    each.signal(SIGKILL);
+    (void)each.wait();
   }
   const artillery::time_point began = artillery::clock::now();
   start();

@@ -1,113 +1,108 @@
 #pragma once
 
-#include <chrono>
-#include <memory>
+#include <deque>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "agents.hpp"
-#include "artillery/clock.hpp"
 #include "child.hpp"
-#include "place.hpp"
-#include "writer.hpp"
+#include "load.hpp"
 
+/// The servers of the measured systems. A constructor returns when they serve, and the destructor kills them.
+/// `under(work)` returns the system as a contender with that workload.
 namespace peers::storage {
 
-/// How long servers may take until they serve.
-inline constexpr artillery::duration start_limit = std::chrono::seconds{60};
+enum class durability : std::uint8_t { memory, fsync };
 
-/// The servers of one product, each with a directory of its own.
-class servers {
-public:
-  servers() = default;
-  servers(const servers&) = delete;
-  servers& operator=(const servers&) = delete;
-  virtual ~servers() = default;
-
-  /// Returns a function that makes clients. Call it again for each load, since it looks where the writes go at present.
-  [[nodiscard]] virtual writer_maker clients() const = 0;
-  [[nodiscard]] virtual std::vector<pid_t> processes() const = 0;
-  [[nodiscard]] virtual std::vector<std::string> directories() const = 0;
+/// An `artillery` command.
+struct build {
+  std::string path;
+  bool is_baseline = false;
 };
 
-/// Servers that load their data again when they are restarted.
-class restartable_servers : public servers {
+/// A chain of agents. Those that keep their data in memory also have a Redis port.
+class artillery_servers {
 public:
+  /// `options`: further options of each agent.
+  artillery_servers(const place& at, const build& program, std::size_t count, durability mode,
+                    const std::vector<std::string>& options = {});
+
+  [[nodiscard]] contender under(const workload& work, client_use use = client_use::separate) const;
+  /// The clients use the Redis protocol at these ports, which default to the head's.
+  [[nodiscard]] contender at_redis_port(const workload& work, const port_list& ports = {}) const;
+  /// From head to tail.
+  [[nodiscard]] const port_list& redis_ports() const noexcept { return redis_ports_; }
+  [[nodiscard]] const std::vector<pid_t>& processes() const noexcept { return processes_; }
+  [[nodiscard]] const std::vector<std::string>& directories() const noexcept { return directories_; }
+
   /// Kills the servers, starts them again, and returns the time until they serve.
-  [[nodiscard]] virtual artillery::duration restart() = 0;
-  /// Waits until no server rewrites its log.
-  virtual void wait_until_at_rest() const = 0;
-};
-
-/// A chain of agents that keep their data on disk.
-class artillery_servers final : public restartable_servers {
-public:
-  artillery_servers(const place& at, const program& build, std::size_t count, const payload& what);
-  [[nodiscard]] writer_maker clients() const override;
-  [[nodiscard]] std::vector<pid_t> processes() const override;
-  [[nodiscard]] std::vector<std::string> directories() const override;
-  [[nodiscard]] artillery::duration restart() override;
-  void wait_until_at_rest() const override;
+  [[nodiscard]] artillery::duration restart();
   /// Whether a replica is copying its objects to its log.
-  [[nodiscard]] bool is_copying() const;
+  [[nodiscard]] bool is_checkpointing() const;
+  void wait_until_at_rest() const;
 
 private:
-  void wait_for_chain(artillery::time_point since);
+  void wait_for_chain();
+  void read_addresses();
 
-  int interrupt_;
-  std::string cluster_;
+  place at_;
+  durability mode_;
+  results::row row_;
   std::string directory_;
-  payload what_;
-  mutable demo::agents agents_;
+  demo::agents agents_;
+  std::vector<std::string> directories_;
+  std::vector<pid_t> processes_;
+  std::vector<artillery::endpoint> chain_;
+  port_list redis_ports_;
 };
 
-/// A master and its replicas, of Valkey or Redis. If they are durable, each of them syncs each write.
-class redis_servers final : public restartable_servers {
+/// A primary and its replicas, of Valkey or else Redis.
+class redis_servers {
 public:
-  redis_servers(const place& at, std::size_t count, const payload& what, bool is_durable = true);
-  [[nodiscard]] writer_maker clients() const override;
-  [[nodiscard]] std::vector<pid_t> processes() const override;
-  [[nodiscard]] std::vector<std::string> directories() const override;
-  [[nodiscard]] artillery::duration restart() override;
-  void wait_until_at_rest() const override;
-  /// The port of the master. Those of the replicas follow it.
-  [[nodiscard]] std::uint16_t port() const noexcept { return port_; }
+  redis_servers(const place& at, std::size_t count, durability mode);
+
+  /// Writes wait for all replicas.
+  [[nodiscard]] contender under(const workload& work) const;
+  [[nodiscard]] contender without_wait(const workload& work) const;
+  /// The primary is the first.
+  [[nodiscard]] const port_list& ports() const noexcept { return ports_; }
+
+  /// Kills the servers, starts them again, and returns the time until they serve.
+  [[nodiscard]] artillery::duration restart();
+  /// Waits until the primary does not rewrite its log.
+  void wait_until_at_rest() const;
 
 private:
   void start();
-  void wait_until_loaded() const;
 
-  std::uint16_t port_;
-  int interrupt_;
-  std::string remarks_;
-  std::vector<std::string> directories_;
-  payload what_;
-  std::vector<std::vector<std::string>> words_;
-  std::vector<std::unique_ptr<demo::child>> processes_;
+  place at_;
+  port_list ports_;
+  results::row row_;
+  std::vector<std::vector<std::string>> commands_;
+  std::deque<demo::child> running_;
 };
 
-/// Members of a cluster of etcd. Clients connect to the leader.
-class etcd_servers final : public servers {
+/// Three members of etcd.
+class etcd_servers {
 public:
-  etcd_servers(const place& at, std::size_t count, const payload& what, bool is_durable = true);
-  /// Like `clients`, but each of their requests is a linearizable read.
-  [[nodiscard]] writer_maker readers() const;
-  [[nodiscard]] writer_maker clients() const override;
-  [[nodiscard]] std::vector<pid_t> processes() const override;
-  [[nodiscard]] std::vector<std::string> directories() const override;
-  /// Returns the leader's port for clients, once all members serve.
-  [[nodiscard]] std::uint16_t leader() const;
-  /// Returns each member's port for clients.
-  [[nodiscard]] std::vector<std::uint16_t> ports() const;
+  etcd_servers(const place& at, durability mode);
+
+  /// The clients connect to the current leader.
+  [[nodiscard]] contender under(const workload& work) const;
+  [[nodiscard]] const port_list& ports() const noexcept { return ports_; }
 
 private:
-  int interrupt_;
-  std::string program_;
-  std::string remarks_;
-  std::vector<std::string> directories_;
-  payload what_;
-  std::vector<std::unique_ptr<demo::child>> processes_;
+  place at_;
+  port_list ports_ = unused_ports(replicas);
+  results::row row_;
+  std::deque<demo::child> running_;
 };
+
+[[nodiscard]] inline std::vector<pid_t> pids_of(const std::deque<demo::child>& running) {
+  std::vector<pid_t> found;
+  found.reserve(running.size());
+  for (const demo::child& each : running) found.push_back(each.pid());
+  return found;
+}
 
 }  // namespace peers::storage

@@ -1,4 +1,4 @@
-// The floor for reads: one thread with epoll that answers GET, SET and WAIT with constants. It stores nothing. It
+// The floor for reads: one thread with epoll that answers GET with a constant. It stores nothing. It
 // prints a line when it listens, and serves on the loopback address until it is killed.
 //
 //   constant_server PORT
@@ -19,9 +19,7 @@ namespace bare = peers::bare;
 
 std::string_view answer_to(std::string_view command) {
   static const std::string value = "$100\r\n" + std::string(100, 'v') + "\r\n";
-  if (command == "GET") return value;
-  if (command == "SET") return "+OK\r\n";
-  return command == "WAIT" ? ":2\r\n" : "-ERR unknown command\r\n";
+  return command == "GET" ? std::string_view{value} : "-ERR unknown command\r\n";
 }
 
 /// Reads once and writes once. `received` keeps an incomplete request. Returns false if the connection has ended.
