@@ -1,8 +1,7 @@
 // Strong reads and fully acknowledged writes of a chain of three over loopback TCP. Each replica has its own thread.
 // The floor for comparison is a bare Asio echo with the same number of pending requests: 64, or one at a time. For
 // reads it looks the key up in a std::unordered_map and returns a copy of the value. For writes it returns the request.
-// It answers all requests that arrive together with one write. Both are measured alternately in one run. All results
-// are medians.
+// It answers all requests that arrive together with one write. Both are measured alternately in one run.
 //
 //   bench_chain_loopback [rounds] [operations per round]
 
@@ -23,6 +22,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <memory>
+#include <optional>
 #include <string>
 #include <thread>
 #include <unordered_map>
@@ -31,7 +31,8 @@
 #include "artillery/replication.hpp"
 #include "base/random.hpp"
 #include "counts.hpp"
-#include "support/percentile.hpp"
+#include "floor_row.hpp"
+#include "measure_and_print.hpp"
 
 namespace {
 
@@ -60,9 +61,10 @@ std::string key_name(std::size_t number) {
 class server_thread {
 public:
   server_thread() : thread_{[this] { io.run(); }} {}
-  ~server_thread() {
+  ~server_thread() { stop(); }
+  void stop() {
     io.stop();
-    thread_.join();
+    if (thread_.joinable()) thread_.join();
   }
   server_thread(const server_thread&) = delete;
   server_thread& operator=(const server_thread&) = delete;
@@ -209,13 +211,14 @@ cost floor_round(bool reads, std::size_t deep, std::size_t operations) {
   const std::size_t answer_size = reads ? 4 + value_size : request_size;
   asio::io_context io{1};
   const auto client = std::make_unique<floor_client>(io, request_size, answer_size, operations);
-  std::unique_ptr<floor_server> echo;
   server_thread server;
-  echo = std::make_unique<floor_server>(server.io, request_size, reads ? &map : nullptr);
+  const auto echo = std::make_unique<floor_server>(server.io, request_size, reads ? &map : nullptr);
   const stopwatch watch;
   client->run(echo->at(), deep);
   io.run();
-  return watch.per(operations);
+  const cost spent = watch.per(operations);
+  server.stop();  // its thread uses `echo`, whose sockets must not outlive the io_context
+  return spent;
 }
 
 // ---- ours ----
@@ -266,7 +269,8 @@ public:
     return result;
   }
 
-  void report_figures() const {
+  /// Prints counters that help to explain a slow run.
+  void log_counters() const {
     std::uint64_t local = 0;
     std::uint64_t questions = 0;
     std::uint64_t records = 0;
@@ -278,12 +282,12 @@ public:
       records += all.appended_records;
       frames += all.append_frames;
     }
-    std::printf(
-        "reads answered with no message between replicas: %llu; watermark questions: %llu; records per frame "
-        "down the chain: %.1f; retries: %llu\n",
-        static_cast<unsigned long long>(local), static_cast<unsigned long long>(questions),
-        static_cast<double>(records) / static_cast<double>(std::max<std::uint64_t>(frames, 1)),
-        static_cast<unsigned long long>(retries_));
+    std::fprintf(stderr,
+                 "reads answered with no message between replicas: %llu; watermark questions: %llu; records per frame "
+                 "down the chain: %.1f; retries: %llu\n",
+                 static_cast<unsigned long long>(local), static_cast<unsigned long long>(questions),
+                 static_cast<double>(records) / static_cast<double>(std::max<std::uint64_t>(frames, 1)),
+                 static_cast<unsigned long long>(retries_));
   }
 
 private:
@@ -326,55 +330,57 @@ private:
   std::uint64_t retries_ = 0;
 };
 
-double median(const std::vector<cost>& of, double cost::* figure) {
-  std::vector<double> figures;
-  figures.reserve(of.size());
-  for (const cost& each : of) figures.push_back(each.*figure);
-  return support::median(figures);
+struct workload {
+  std::string place;  ///< completes the names of its measures
+  bool reads;
+  routing where;
+  std::size_t deep;
+  std::optional<double> target = {};  ///< lowest ratio of our rate to the floor's
+};
+
+void add_round(results::run& run, const workload& load, const cost& ours, const cost& floor) {
+  const char* const group = "Chain over loopback";
+  const char* const echo = "Asio echo";
+  const std::string ending = load.place + ", " + std::to_string(load.deep) + " in flight";
+  results::row rate{group, (load.reads ? "Strong reads per second " : "Writes per second ") + ending, "artillery",
+                    ours.per_second, "ops/s"};
+  if (load.target) rate.targets = {{.at_least = load.target, .of = echo}};
+  run.add(rate);
+  run.add(bench::floor_row(rate, echo, floor.per_second));
+  const results::row cpu{group,       (load.reads ? "CPU time of a strong read " : "CPU time of a write ") + ending,
+                         "artillery", ours.processor_us,
+                         "us",        results::lower};
+  run.add(cpu);
+  run.add(bench::floor_row(cpu, echo, floor.processor_us));
+}
+
+void measure_all(results::run& run, std::size_t rounds, std::size_t operations) {
+  const routing one = routing::to(config_of(1).self.node);
+  const std::array<workload, 6> all{{{"at one replica", true, one, depth, 0.6},
+                                     {"at any replica", true, {}, depth},
+                                     {"to three replicas", false, {}, depth, 0.15},
+                                     {"at one replica", true, one, 1},
+                                     {"at any replica", true, {}, 1},
+                                     {"to three replicas", false, {}, 1}}};
+  chain_of_three chain;
+  for (std::size_t i = 0; i < rounds; ++i) {
+    for (const workload& each : all) {
+      const std::size_t count = each.deep == 1 ? operations / 10 : operations;
+      const cost floor = floor_round(each.reads, each.deep, count);
+      add_round(run, each, chain.round(each.reads, each.where, each.deep, count), floor);
+    }
+  }
+  chain.log_counters();
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
   const std::array wanted{bench::count{"rounds", 5}, bench::count{"operations per round", 50'000, depth}};
-  const auto [rounds, operations] = bench::counts_of(argc, argv, "bench_chain_loopback", wanted);
-  struct workload {
-    const char* what;
-    bool reads;
-    routing where;
-    std::size_t deep;
-    double target;  // least ratio of our rate to the floor's; 0: no target
-    std::vector<cost> ours;
-    std::vector<cost> floor;
-  };
-  const routing one = routing::to(config_of(1).self.node);
-  std::array<workload, 6> all{{{"strong reads at one replica, 64 deep", true, one, depth, 0.6, {}, {}},
-                               {"strong reads at any replica, 64 deep", true, {}, depth, 0, {}, {}},
-                               {"writes acknowledged by all 3, 64 deep", false, {}, depth, 0.15, {}, {}},
-                               {"strong reads at one replica, one at a time", true, one, 1, 0, {}, {}},
-                               {"strong reads at any replica, one at a time", true, {}, 1, 0, {}, {}},
-                               {"writes acknowledged by all 3, one at a time", false, {}, 1, 0, {}, {}}}};
-  chain_of_three chain;
-  for (std::size_t i = 0; i < rounds; ++i) {
-    for (workload& each : all) {
-      const std::size_t count = each.deep == 1 ? operations / 10 : operations;
-      each.floor.push_back(floor_round(each.reads, each.deep, count));
-      each.ours.push_back(chain.round(each.reads, each.where, each.deep, count));
-    }
-  }
-  std::printf("chain of 3 over loopback, %zu-byte values, %zu keys, medians of %zu rounds of %zu operations\n",
-              value_size, keys, rounds, operations);
-  for (const workload& each : all) {
-    const double ours = median(each.ours, &cost::per_second);
-    const double floor = median(each.floor, &cost::per_second);
-    const double our_processor = median(each.ours, &cost::processor_us);
-    const double floor_processor = median(each.floor, &cost::processor_us);
-    std::printf("%-44s ours %8.0f /s (%5.1f us)  floor %8.0f /s (%5.1f us)  share %.2f  processor %5.1f / %5.1f us",
-                each.what, ours, 1e6 / ours, floor, 1e6 / floor, ours / floor, our_processor, floor_processor);
-    if (each.target > 0)
-      std::printf("   target >= %.2f   %s", each.target, ours / floor >= each.target ? "met" : "MISSED");
-    std::printf("\n");
-  }
-  chain.report_figures();
-  return 0;
+  const auto counts = bench::counts_of(argc, argv, "bench_chain_loopback", wanted);
+  auto run = results::start_run("chain_loopback", {{"rounds", std::to_string(counts[0])},
+                                                   {"operations per round", std::to_string(counts[1])},
+                                                   {"keys", std::to_string(keys)},
+                                                   {"value size", std::to_string(value_size)}});
+  return bench::measure_and_print(run, [&] { measure_all(run, counts[0], counts[1]); });
 }

@@ -1,6 +1,6 @@
 // Memory that an object needs, and a check that overwriting objects needs none. Measures the RSS (/proc/self/statm) of
 // a memory_store with a million small objects, of the same store during ten million overwrites, and of a chain of three
-// in this process during a million acknowledged writes of mixed sizes. Exits with 1 if a bound is missed.
+// in this process during a million acknowledged writes of mixed sizes.
 //
 //   bench_chain_memory [overwrites of the store] [writes of the chain]
 
@@ -20,6 +20,7 @@
 #include "artillery/replication.hpp"
 #include "base/random.hpp"
 #include "counts.hpp"
+#include "measure_and_print.hpp"
 
 namespace {
 
@@ -40,13 +41,17 @@ std::string key_name(std::size_t number) {
   return text.data();
 }
 
-bool report(const char* what, double measured, double target, const char* unit) {
-  std::printf("%-64s %8.1f %s   target <= %.1f   %s\n", what, measured, unit, target,
-              measured <= target ? "met" : "MISSED");
-  return measured <= target;
+results::row memory_row(const char* measure, double value, const char* unit,
+                        const std::vector<results::target>& targets = {}) {
+  return {.group = "Memory use",
+          .measure = measure,
+          .value = value,
+          .unit = unit,
+          .better = results::lower,
+          .targets = targets};
 }
 
-bool measure_store(std::uint64_t overwrites) {
+void measure_store(results::run& run, std::uint64_t overwrites) {
   constexpr std::size_t objects = 1'000'000;
   constexpr std::size_t value_size = 100;
   const std::size_t key_size = key_name(0).size();
@@ -57,7 +62,8 @@ bool measure_store(std::uint64_t overwrites) {
   for (std::size_t i = 0; i < objects; ++i) store.apply_committed(key_name(i), {{1, ++seq}, value, 0});
   const double full = resident_bytes();
   const double overhead = (full - empty) / objects - static_cast<double>(key_size + value_size);
-  bool met = report("overhead of an object (12-byte key, 100-byte value)", overhead, 36, "B ");
+  run.add(memory_row("Memory overhead of an object with a 12-byte key and a 100-byte value", overhead, "bytes",
+                     {{.at_most = 36}}));
 
   detail::random random{1};
   for (std::uint64_t i = 0; i < overwrites; ++i) {
@@ -65,9 +71,8 @@ bool measure_store(std::uint64_t overwrites) {
     store.apply(key_name(key), {{1, ++seq}, value, 0});
     store.commit(key_name(key), seq);
   }
-  std::printf("(after %llu overwrites of the store, dirty first)\n", static_cast<unsigned long long>(overwrites));
-  met = report("growth of the store", (resident_bytes() - full) / full * 100, 2, "% ") && met;
-  return met;
+  const double growth = (resident_bytes() - full) / full * 100;
+  run.add(memory_row("Memory growth of a store of a million objects during overwrites", growth, "%", {{.at_most = 2}}));
 }
 
 /// Three replicas and a client on one context.
@@ -126,16 +131,24 @@ private:
   detail::random random_{2};
 };
 
-bool measure_chain(std::uint64_t writes) {
+void measure_chain(results::run& run, std::uint64_t writes) {
   chain_of_three chain;
   chain.write(writes / 10);
   const double before = resident_bytes();
   chain.write(writes - writes / 10);
   const double after = resident_bytes();
-  std::printf("resident after a tenth of the writes %.1f MB, after all %.1f MB\n", before / 1048576, after / 1048576);
-  std::printf("(chain of 3 in one process, %llu writes of 0 to 5,000 bytes to 1,000 keys; from a tenth of them on)\n",
-              static_cast<unsigned long long>(writes));
-  return report("growth of the process", (after - before) / 1048576, 8, "MB");
+  constexpr double mebibyte = 1U << 20U;
+  run.add(
+      memory_row("Memory of three replicas after writes of up to 5,000 bytes to 1,000 keys", after / mebibyte, "MiB"));
+  run.add(memory_row("Memory growth of three replicas after the first tenth of the writes", (after - before) / mebibyte,
+                     "MiB", {{.at_most = 8}}));
+}
+
+void measure_all(results::run& run, std::uint64_t overwrites, std::uint64_t writes) {
+  // Measures the chain first, since memory that the store has freed would hide what the chain uses.
+  measure_chain(run, writes);
+  ::malloc_trim(0);
+  measure_store(run, overwrites);
 }
 
 }  // namespace
@@ -143,10 +156,8 @@ bool measure_chain(std::uint64_t writes) {
 int main(int argc, char** argv) {
   const std::array wanted{bench::count{"overwrites of the store", 10'000'000},
                           bench::count{"writes of the chain", 1'000'000}};
-  const auto [overwrites, writes] = bench::counts_of(argc, argv, "bench_chain_memory", wanted);
-  // Measures the chain first, since memory that the store has freed would hide what the chain uses.
-  const bool chain_met = measure_chain(writes);
-  ::malloc_trim(0);
-  const bool store_met = measure_store(overwrites);
-  return store_met && chain_met ? 0 : 1;
+  const auto counts = bench::counts_of(argc, argv, "bench_chain_memory", wanted);
+  auto run = results::start_run("chain_memory", {{"overwrites of the store", std::to_string(counts[0])},
+                                                 {"writes of the chain", std::to_string(counts[1])}});
+  return bench::measure_and_print(run, [&] { measure_all(run, counts[0], counts[1]); });
 }

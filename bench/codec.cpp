@@ -1,17 +1,20 @@
 // Cost of encoding and decoding a message of about 100 bytes. Compares a hand-written cursor (the floor, used for hot
 // headers), cereal with our bounded archive (used for bodies), and cereal's own portable archive over a string stream,
-// which trusts its input.
-// Run: ./dev bench codec
+// which trusts its input. The arguments are those of Google Benchmark.
+
 #include <benchmark/benchmark.h>
 
 #include <cereal/archives/portable_binary.hpp>
 #include <cereal/types/string.hpp>
 #include <cereal/types/vector.hpp>
 #include <sstream>
+#include <stdexcept>
 
 #include "base/codec/archive.hpp"
 #include "base/codec/crc32c.hpp"
 #include "base/codec/cursor.hpp"
+#include "floor_row.hpp"
+#include "timed_cases.hpp"
 
 namespace {
 
@@ -45,7 +48,6 @@ void encode_by_hand(benchmark::State& state) {
     write_by_hand(m, out);
     benchmark::DoNotOptimize(out.data());
   }
-  state.SetBytesProcessed(static_cast<std::int64_t>(state.iterations()) * static_cast<std::int64_t>(out.size()));
 }
 
 void encode_by_our_archive(benchmark::State& state) {
@@ -82,7 +84,7 @@ void decode_by_hand(benchmark::State& state) {
     const auto value = in.take_sized(1024);
     m.value.assign(reinterpret_cast<const std::uint8_t*>(value.data()),
                    reinterpret_cast<const std::uint8_t*>(value.data()) + value.size());
-    if (!in.complete()) state.SkipWithError("the message was refused");
+    if (!in.complete()) throw std::runtime_error{"the message was refused"};
     benchmark::DoNotOptimize(m);
   }
 }
@@ -92,7 +94,7 @@ void decode_by_our_archive(benchmark::State& state) {
   artillery::detail::encode(message{}, out);
   for (auto _ : state) {
     auto m = artillery::detail::decode<message>(out);
-    if (!m) state.SkipWithError("the message was refused");
+    if (!m) throw std::runtime_error{"the message was refused"};
     benchmark::DoNotOptimize(m);
   }
 }
@@ -113,24 +115,26 @@ void decode_by_portable_binary(benchmark::State& state) {
   }
 }
 
+template <std::size_t Size>
 void checksum(benchmark::State& state) {
-  const std::vector<std::byte> data(static_cast<std::size_t>(state.range(0)), std::byte{7});
+  const std::vector<std::byte> data(Size, std::byte{7});
   for (auto _ : state) benchmark::DoNotOptimize(artillery::detail::crc32c(data));
-  state.SetBytesProcessed(static_cast<std::int64_t>(state.iterations()) * state.range(0));
 }
 
 }  // namespace
 
-BENCHMARK(encode_by_hand);
-BENCHMARK(encode_by_our_archive);
-BENCHMARK(encode_by_portable_binary);
-BENCHMARK(decode_by_hand);
-BENCHMARK(decode_by_our_archive);
-BENCHMARK(decode_by_portable_binary);
-BENCHMARK(checksum)->Arg(100)->Arg(1 << 16);
-
 int main(int argc, char** argv) {
-  benchmark::Initialize(&argc, argv);
-  if (benchmark::ReportUnrecognizedArguments(argc, argv)) return 2;
-  benchmark::RunSpecifiedBenchmarks();
+  const char* const group = "Messages";
+  const results::row encoding{group, "CPU time to encode a message of 100 bytes"};
+  const results::row decoding{group, "CPU time to decode a message of 100 bytes"};
+  const std::vector<bench::timed_case> cases{
+      {encode_by_our_archive, encoding},
+      {encode_by_hand, bench::floor_row(encoding, "hand-written codec")},
+      {encode_by_portable_binary, {group, encoding.measure, "cereal's portable archive"}},
+      {decode_by_our_archive, decoding},
+      {decode_by_hand, bench::floor_row(decoding, "hand-written codec")},
+      {decode_by_portable_binary, {group, decoding.measure, "cereal's portable archive"}},
+      {checksum<100>, {group, "CPU time of a checksum of 100 bytes"}},
+      {checksum<65'536>, {group, "CPU time of a checksum of 64 KiB"}, benchmark::kMicrosecond}};
+  return bench::run_timed_cases(argc, argv, results::start_run("codec"), cases);
 }

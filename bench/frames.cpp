@@ -11,7 +11,6 @@
 #include <asio/ip/tcp.hpp>
 #include <asio/write.hpp>
 #include <chrono>
-#include <cstdio>
 #include <cstdlib>
 #include <memory>
 #include <string>
@@ -19,8 +18,9 @@
 #include <vector>
 
 #include "counts.hpp"
+#include "floor_row.hpp"
+#include "measure_and_print.hpp"
 #include "net/stream/stream_hub.hpp"
-#include "support/percentile.hpp"
 
 namespace {
 
@@ -164,23 +164,22 @@ double our_round(std::size_t frames) {
   return per_second(frames, elapsed);
 }
 
+void measure_all(results::run& run, std::size_t frames, std::size_t rounds) {
+  results::row ours{
+      .group = "Framed streams", .measure = "Frames of 100 bytes echoed per second, 64 in flight", .unit = "frames/s"};
+  for (std::size_t i = 0; i < rounds; ++i) {
+    run.add(bench::floor_row(ours, "Asio echo", floor_round(frames)));
+    ours.value = our_round(frames);
+    run.add(ours);
+  }
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
   const std::array wanted{bench::count{"frames per round", 300'000}, bench::count{"rounds", 7}};
-  const auto [frames, rounds] = bench::counts_of(argc, argv, "bench_frames", wanted);
-  std::vector<double> ours;
-  std::vector<double> floors;
-  for (std::size_t i = 0; i < rounds; ++i) {
-    floors.push_back(floor_round(frames));
-    ours.push_back(our_round(frames));
-  }
-  const double our_median = support::median(ours);
-  const double floor_median = support::median(floors);
-  std::printf("frames of %zu bytes, %zu deep, there and back, median of %zu rounds of %zu\n", frame_size, depth, rounds,
-              frames);
-  std::printf("  ours   %9.0f frames/s\n", our_median);
-  std::printf("  floor  %9.0f frames/s  (bare Asio echo)\n", floor_median);
-  std::printf("  ratio  %9.2f\n", our_median / floor_median);
-  return 0;
+  const auto counts = bench::counts_of(argc, argv, "bench_frames", wanted);
+  auto run = results::start_run(
+      "frames", {{"frames per round", std::to_string(counts[0])}, {"rounds", std::to_string(counts[1])}});
+  return bench::measure_and_print(run, [&] { measure_all(run, counts[0], counts[1]); });
 }

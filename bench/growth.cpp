@@ -1,17 +1,17 @@
 // Each operation of the data model at its usual size and at ten times that, at a node that forms a chain by itself.
-// Prints by how much its processor time and its memory grow. Each row has the median of three pairs of runs. Memory
-// below 2 MiB counts as 2 MiB. Exits with 1 if a ratio is above 15, or an operation fails.
+// Compares its CPU time and its memory at both sizes, in up to three rounds. Memory below 2 MiB counts as 2 MiB.
 //
 //   bench_growth [text]   runs only the operations whose names contain the text
 
 #include <algorithm>
 #include <cstdio>
-#include <exception>
 #include <optional>
+#include <stdexcept>
 #include <string>
-#include <vector>
 
+#include "floor_row.hpp"
 #include "growth/operations.hpp"
+#include "measure_and_print.hpp"
 
 namespace {
 
@@ -20,48 +20,41 @@ constexpr double mebibyte = 1U << 20U;
 /// The allocator takes memory from the system in steps, so smaller figures say nothing.
 constexpr double bytes_min = 2 * mebibyte;
 
-struct cost_pair {
-  bench::growth::cost usual;
-  bench::growth::cost tenfold;
-
-  [[nodiscard]] double time_ratio() const noexcept { return tenfold.seconds / usual.seconds; }
-  [[nodiscard]] double memory_ratio() const noexcept {
-    return std::max(tenfold.bytes, bytes_min) / std::max(usual.bytes, bytes_min);
-  }
-};
-
-/// The two runs of a pair follow each other, since the speed of a shared machine changes within seconds.
-std::optional<cost_pair> median_pair(const bench::growth::operation& what) {
-  constexpr double long_run_seconds = 2;  // such a run is not repeated
-  std::vector<cost_pair> pairs;
-  while (pairs.empty() || (pairs.size() < 3 && pairs.front().tenfold.seconds < long_run_seconds)) {
-    const auto usual = bench::growth::measure(what, what.usual_size);
-    const auto tenfold = usual ? bench::growth::measure(what, 10 * what.usual_size) : std::nullopt;
-    if (!usual || !tenfold) return std::nullopt;
-    pairs.push_back({*usual, *tenfold});
-  }
-  std::ranges::sort(pairs, {}, &cost_pair::time_ratio);
-  return pairs[pairs.size() / 2];
+void add_round(results::run& run, const bench::growth::operation& what, const bench::growth::cost& usual,
+               const bench::growth::cost& tenfold) {
+  const auto add_pair = [&](const std::string& quantity, const char* unit, double small, double large) {
+    const char* const baseline = "a tenth of the size";
+    const results::row ours{.group = "Growth",
+                            .measure = quantity + " for " + std::to_string(10 * what.usual_size) + ' ' + what.name,
+                            .value = large,
+                            .unit = unit,
+                            .better = results::lower,
+                            .targets = {{.at_most = ratio_max, .of = baseline}}};
+    run.add(ours);
+    run.add(bench::floor_row(ours, baseline, small));
+  };
+  add_pair("CPU time", "ms", usual.seconds * 1000, tenfold.seconds * 1000);
+  add_pair("Memory", "MiB", std::max(usual.bytes, bytes_min) / mebibyte, std::max(tenfold.bytes, bytes_min) / mebibyte);
 }
 
-/// Prints a row, and returns whether it meets the target.
-bool report_growth(const bench::growth::operation& what) {
-  const std::optional<cost_pair> costs = median_pair(what);
-  std::printf("%-38s %8zu", what.name.c_str(), what.usual_size);
-  if (!costs) {
-    std::puts("  FAILED");
-    return false;
+/// Returns false if the operation fails. Both sizes run in each round, since the speed of a shared machine changes
+/// within seconds.
+bool measure_growth(results::run& run, const bench::growth::operation& what) {
+  constexpr double long_run_seconds = 2;  // such a run is not repeated
+  std::fprintf(stderr, "%s\n", what.name.c_str());
+  for (int round = 0; round < 3; ++round) {
+    const auto usual = bench::growth::measure(what, what.usual_size);
+    const auto tenfold = usual ? bench::growth::measure(what, 10 * what.usual_size) : std::nullopt;
+    if (!usual || !tenfold) return false;
+    add_round(run, what, *usual, *tenfold);
+    if (round == 0 && tenfold->seconds >= long_run_seconds) break;
   }
-  const bool is_met = costs->time_ratio() <= ratio_max && costs->memory_ratio() <= ratio_max;
-  std::printf(" %8.1f %8.1f %6.1f %8.1f %8.1f %6.1f  <= %.0f %s\n", costs->usual.seconds * 1000,
-              costs->tenfold.seconds * 1000, costs->time_ratio(), costs->usual.bytes / mebibyte,
-              costs->tenfold.bytes / mebibyte, costs->memory_ratio(), ratio_max, is_met ? "met" : "MISSED");
-  return is_met;
+  return true;
 }
 
 }  // namespace
 
-int main(int argc, char** argv) try {
+int main(int argc, char** argv) {
   const std::string wanted = argc > 1 ? argv[1] : "";
   auto chosen = bench::growth::all_operations();
   std::erase_if(chosen, [&](const auto& each) { return each.name.find(wanted) == std::string::npos; });
@@ -69,15 +62,12 @@ int main(int argc, char** argv) try {
     std::fputs("usage: bench_growth [text], with a part of an operation's name, such as 'lock'\n", stderr);
     return 2;
   }
-  std::printf("%-38s %8s %8s %8s %6s %8s %8s %6s  target\n", "", "size", "ms", "at 10 x", "ratio", "MiB", "at 10 x",
-              "ratio");
-  bool all_met = true;
-  for (const auto& each : chosen) {
-    std::fflush(stdout);
-    all_met = report_growth(each) && all_met;
-  }
-  return all_met ? 0 : 1;
-} catch (const std::exception& error) {
-  std::fprintf(stderr, "bench_growth: %s\n", error.what());
-  return 1;
+  auto run = results::start_run("growth");
+  return bench::measure_and_print(run, [&] {
+    std::string failed;
+    for (const auto& each : chosen) {
+      if (!measure_growth(run, each)) failed += (failed.empty() ? "" : "; ") + each.name;
+    }
+    if (!failed.empty()) throw std::runtime_error{"these operations failed: " + failed};
+  });
 }

@@ -23,12 +23,15 @@
 #include <memory>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "artillery/membership.hpp"
 #include "artillery/replication.hpp"
 #include "artillery/tls.hpp"
 #include "counts.hpp"
+#include "floor_row.hpp"
+#include "measure_and_print.hpp"
 #include "support/percentile.hpp"
 
 namespace {
@@ -231,65 +234,77 @@ private:
   std::thread thread_;
 };
 
-// ---- the table ----
+// ---- measurements ----
 
-/// Prints a figure beside the one that it is compared with. Returns whether the target is met.
-bool print(const char* what, const char* unit, double with, const char* beside, double without, double most) {
-  const double ratio = with / without;
-  std::printf("%-58s %9.2f %-5s %-12s %9.2f  ratio %5.2f  target <= %.2f  %s\n", what, with, unit, beside, without,
-              ratio, most, ratio <= most ? "met" : "MISSED");
-  return ratio <= most;
+constexpr const char* without_key = "without a key";
+
+/// Adds a figure of nodes with a key, and that of the baseline that `ratio` names.
+void add_pair(results::run& run, const std::string& measure, const char* unit, double with_key, double baseline,
+              const results::target& ratio) {
+  const results::row ours{.group = "Encryption",
+                          .measure = measure,
+                          .system = "artillery, with a key",
+                          .value = with_key,
+                          .unit = unit,
+                          .better = results::lower,
+                          .targets = {ratio}};
+  run.add(ours);
+  run.add(bench::floor_row(ours, ratio.of, baseline));
+}
+
+void measure_reads(results::run& run, const shared_keys& key, std::size_t rounds) {
+  // The speed of a shared machine jumps. Short turns give both sides the same share of its slow times.
+  constexpr int turns = 20;
+  reading with{key};
+  reading without{nullptr};
+  for (const auto& [deep, reads] : {std::pair{64U, 5'000U}, std::pair{1U, 500U}}) {
+    for (std::size_t round = 0; round < rounds; ++round) {
+      double cost_with = 0;
+      double cost_without = 0;
+      for (int i = 0; i < turns; ++i) {
+        cost_with += with.round(deep, reads) / turns;
+        cost_without += without.round(deep, reads) / turns;
+      }
+      add_pair(run, "CPU time of a strong read over TCP, " + std::to_string(deep) + " in flight", "us", cost_with,
+               cost_without, {.at_most = 1.35, .of = without_key});
+    }
+  }
+}
+
+void measure_idle(results::run& run, const shared_keys& key) {
+  members with{10, key};
+  members without{10, nullptr};
+  rest_until(steady::now() + 15s);  // until each member has talked to all others
+  constexpr int seconds = 20;
+  const double with_before = with.processor_seconds();
+  const double without_before = without.processor_seconds();
+  rest_until(steady::now() + std::chrono::seconds{seconds});
+  add_pair(run, "CPU time per second of ten idle members", "ms",
+           (with.processor_seconds() - with_before) * 1e3 / seconds,
+           (without.processor_seconds() - without_before) * 1e3 / seconds, {.at_most = 1.5, .of = without_key});
+}
+
+void measure_flood(results::run& run, const shared_keys& key) {
+  members three{3, key};
+  const double quiet = support::percentile(three.send(2'000), 0.99);
+  const flood from_outside{three.at(0), tls::make_keys(tls::generate_key())};
+  const double disturbed = support::percentile(three.send(2'000), 0.99);
+  add_pair(run, "Message latency (p99) while a third member rejects 50,000 datagrams per second", "ms", disturbed,
+           quiet, {.at_most = 3, .of = "quiet network"});
+}
+
+void measure_all(results::run& run, std::size_t rounds) {
+  const shared_keys key = tls::make_keys(tls::generate_key());
+  measure_reads(run, key, rounds);
+  measure_idle(run, key);
+  measure_flood(run, key);
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
   const std::array wanted{bench::count{"rounds", 5}};
-  const auto [rounds] = bench::counts_of(argc, argv, "bench_keys", wanted);
-  const shared_keys key = tls::make_keys(tls::generate_key());
-  bool is_met = true;
-
-  reading with{key};
-  reading without{nullptr};
-  struct depth {
-    const char* what;
-    std::size_t deep;
-    std::size_t reads;
-  };
-  for (const depth& each : {depth{"strong reads over TCP, 64 deep: processor time", 64, 5'000},
-                            depth{"strong reads over TCP, one at a time: processor time", 1, 500}}) {
-    // The speed of a shared machine jumps. Short turns give both sides the same share of its slow times.
-    const std::size_t turns = 20 * rounds;
-    double cost_with = 0;
-    double cost_without = 0;
-    for (std::size_t i = 0; i < turns; ++i) {
-      cost_with += with.round(each.deep, each.reads) / static_cast<double>(turns);
-      cost_without += without.round(each.deep, each.reads) / static_cast<double>(turns);
-    }
-    is_met &= print(each.what, "us", cost_with, "without key", cost_without, 1.35);
-  }
-
-  {
-    members cluster_with{10, key};
-    members cluster_without{10, nullptr};
-    rest_until(steady::now() + 15s);  // until each member has talked to all others
-    constexpr double measured = 20;
-    const double with_before = cluster_with.processor_seconds();
-    const double without_before = cluster_without.processor_seconds();
-    rest_until(steady::now() + std::chrono::duration_cast<steady::duration>(std::chrono::duration<double>{measured}));
-    is_met &= print("10 idle members: processor time", "ms/s",
-                    (cluster_with.processor_seconds() - with_before) * 1e3 / measured, "without key",
-                    (cluster_without.processor_seconds() - without_before) * 1e3 / measured, 1.5);
-  }
-
-  members three{3, key};
-  const std::vector<double> quiet = three.send(2'000);
-  std::vector<double> disturbed;
-  {
-    const flood from_outside{three.at(0), tls::make_keys(tls::generate_key())};
-    disturbed = three.send(2'000);
-  }
-  is_met &= print("messages during a flood at another member: 99th percentile", "ms",
-                  support::percentile(disturbed, 0.99), "quiet", support::percentile(quiet, 0.99), 3.0);
-  return is_met ? 0 : 1;
+  const auto counts = bench::counts_of(argc, argv, "bench_keys", wanted);
+  auto run = results::start_run("keys", {{"rounds", std::to_string(counts[0])}});
+  return bench::measure_and_print(run, [&] { measure_all(run, counts[0]); });
 }

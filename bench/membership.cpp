@@ -2,22 +2,22 @@
 // nodes know each other, what they cost when idle, how fast events, failures and leaves are reported, and whether there
 // are false reports. The peers run with their defaults, and also with a gossip interval of 20 ms.
 //
-//   ./dev bench membership --peers [--nodes 8,32,64] [--only views,idle,…] [--busy 4] [-o table|json] [--columns FILE]
+//   ./dev bench membership --peers [--nodes 8,32,64] [--only views,idle,…] [--busy 4]
+//                          [--rounds 5] [--events 200] [--kills 20] [--seconds 60]
 
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
-#include <cstdio>
-#include <fstream>
+#include <stdexcept>
 #include <stop_token>
 #include <string>
 #include <thread>
 #include <vector>
 
-#include "bench_row.hpp"
-#include "exit_code.hpp"
 #include "library.hpp"
+#include "measure_and_print.hpp"
 #include "own_network.hpp"
+#include "package_version.hpp"
 #include "run_resources.hpp"
 #include "samples.hpp"
 #include "support/scratch_directory.hpp"
@@ -37,33 +37,24 @@ std::vector<std::jthread> busy_threads(std::size_t count) {
   return made;
 }
 
-int run(const peers::settings& wanted, std::size_t busy, const std::string& format, const std::string& columns) {
-  if (const std::string missing = peers::own_network::missing(); !missing.empty()) {
-    std::fprintf(stderr, "bench_membership: skipped: it needs %s\n", missing.c_str());
-    return 0;
-  }
+void measure_all(results::run& run, const peers::settings& wanted, std::size_t busy) {
+  if (const std::string missing = peers::own_network::missing(); !missing.empty())
+    throw std::runtime_error{"network namespaces need " + missing};
   for (const peers::library of : wanted.libraries) {
     if (::access(peers::program_of(of).c_str(), X_OK) == 0) continue;
-    std::fprintf(stderr, "bench_membership: %s was not built; Debian: apt-get install %s, and configure again\n",
-                 peers::program_of(of).c_str(),
-                 "golang-go golang-github-hashicorp-memberlist-dev golang-github-hashicorp-serf-dev");
-    return 1;
+    throw std::runtime_error{
+        peers::program_of(of) +
+        " was not built; Debian: apt-get install golang-go "
+        "golang-github-hashicorp-memberlist-dev golang-github-hashicorp-serf-dev, and configure again"};
   }
   const auto interrupt = demo::interrupts();
   const support::scratch_directory scratch;
   const auto competitors = busy_threads(busy);  // after interrupts(), so that they inherit the signal mask
   peers::trials trials{wanted, scratch.path(), interrupt.number()};
   trials.run();
-  const auto rows = peers::rows_of(trials.samples());
-  if (!columns.empty()) std::ofstream{columns} << peers::columns_of(trials.samples());
-  if (format == "json") {
-    nlohmann::json all = bench::to_json(rows);
-    for (nlohmann::json& row : all) row["busy_threads"] = busy;
-    std::printf("%s\n", all.dump(2).c_str());
-  } else {
-    std::printf("%s%s", bench::to_table(rows).c_str(), bench::to_percentile_table(rows).c_str());
-  }
-  return bench::tell_missed(rows) ? 0 : 1;
+  run.rows = peers::rows_of(trials.samples());
+  peers::record_package_version(run, "memberlist", "golang-github-hashicorp-memberlist-dev");
+  peers::record_package_version(run, "Serf", "golang-github-hashicorp-serf-dev");
 }
 
 }  // namespace
@@ -73,8 +64,6 @@ int main(int count, char** words) {
   bool with_peers = false;
   std::size_t busy = 0;
   int quiet = static_cast<int>(wanted.quiet.count());
-  std::string format = "table";
-  std::string columns;
   CLI::App app{"Measures nodes of a cluster as processes, each cluster in a network of its own. Needs root.",
                "bench_membership"};
   app.add_flag("--peers", with_peers, "Also nodes of memberlist and Serf");
@@ -100,16 +89,18 @@ int main(int count, char** words) {
   app.add_option("--busy", busy, "Number of threads that keep the processors busy")
       ->check(CLI::Range(0, 256))
       ->capture_default_str();
-  app.add_option("-o,--format", format, "How to print")->check(CLI::IsMember({"table", "json"}))->capture_default_str();
-  app.add_option("--columns", columns, "Also each figure, to this file, for bench/peers/membership/plot.gp");
-  CLI11_PARSE(app, count, words);
+  try {
+    app.parse(count, words);
+  } catch (const CLI::ParseError& wrong) {
+    return app.exit(wrong) == 0 ? 0 : 2;
+  }
   wanted.quiet = std::chrono::seconds{quiet};
   wanted.libraries = {peers::library::ours};
   if (with_peers) wanted.libraries.assign(peers::all_libraries.begin(), peers::all_libraries.end());
-  try {
-    return run(wanted, busy, format, columns);
-  } catch (const std::exception& failed) {
-    std::fprintf(stderr, "bench_membership: %s\n", failed.what());
-    return 1;
-  }
+  auto run = results::start_run("membership", {{"rounds", std::to_string(wanted.rounds)},
+                                               {"events", std::to_string(wanted.events)},
+                                               {"kills", std::to_string(wanted.kills)},
+                                               {"seconds", std::to_string(quiet)},
+                                               {"busy threads", std::to_string(busy)}});
+  return bench::measure_and_print(run, [&] { measure_all(run, wanted, busy); });
 }

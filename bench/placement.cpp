@@ -1,21 +1,27 @@
 // Placement with 1,000 simulated nodes and 1,000 chains of three copies: 1 % of the nodes is added, drained or lost.
 // The floor is the fewest possible moves, and the target at most 1.5 times that. Also counts the load on the table in
 // the 55 s after that event; the target is at most 12,000 reads a second. The planner, and each node's authority and
-// copy of the table, are the production code. The chains, membership and the table are ideal. It takes no arguments.
+// copy of the table, are the production code. The chains, membership and the table are ideal.
+//
+//   bench_placement [--check]   with --check, a missed target is a failure
 
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
-#include <iomanip>
-#include <iostream>
+#include <cstdio>
 #include <map>
+#include <stdexcept>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <variant>
 #include <vector>
 
 #include "chains/table/table_authority.hpp"
 #include "chains/table/table_copy.hpp"
+#include "floor_row.hpp"
+#include "measure_and_print.hpp"
+#include "results/targets.hpp"
 #include "worlds/chains/ideal_fleet.hpp"
 #include "worlds/chains/placement_rules.hpp"
 
@@ -27,7 +33,7 @@ using sim::ideal_fleet;
 
 constexpr std::size_t nodes = 1000;
 constexpr std::size_t changed_nodes = nodes / 100;
-constexpr std::uint64_t reads_target = 12'000;
+constexpr double reads_target = 12'000;
 /// Longer than a node waits before it copies a table of this size.
 constexpr int seconds_counted = 55;
 
@@ -124,16 +130,30 @@ std::uint64_t change_nodes(ideal_fleet& fleet, const std::string& event, std::si
   auto next = in_any_order.begin();
   std::uint64_t fewest = 0;
   for (std::size_t i = 0; i < changed_nodes; ++i, ++next) {
-    fewest += event == "add" ? 3 * nodes / (nodes + changed_nodes) : fleet.replicas_at(*next);
-    if (event == "add") fleet.add(zone_of(nodes + i, zones));
-    if (event == "drain") fleet.set_draining(*next, true);
-    if (event == "lose") fleet.set_present(*next, false);
+    fewest += event == "added" ? 3 * nodes / (nodes + changed_nodes) : fleet.replicas_at(*next);
+    if (event == "added") fleet.add(zone_of(nodes + i, zones));
+    if (event == "drained") fleet.set_draining(*next, true);
+    if (event == "lost") fleet.set_present(*next, false);
   }
   return fewest;
 }
 
-/// Returns whether the load meets its target.
-bool count_load(ideal_fleet& fleet, table_users& users) {
+results::row count_row(const std::string& measure, std::uint64_t count, const char* unit = "",
+                       const std::vector<results::target>& targets = {}) {
+  return {.group = "Placement",
+          .measure = measure,
+          .value = static_cast<double>(count),
+          .unit = unit,
+          .better = results::lower,
+          .targets = targets};
+}
+
+std::string zones_label(std::size_t zones) {
+  return zones == 0 ? ", no zones" : ", " + std::to_string(zones) + " zones";
+}
+
+/// `occasion` completes the names of the measures.
+void count_load(results::run& run, ideal_fleet& fleet, table_users users, const std::string& occasion) {
   const std::uint64_t writes_before = fleet.table().newest().seq;
   requests peak;
   std::uint64_t copies = 0;
@@ -142,55 +162,69 @@ bool count_load(ideal_fleet& fleet, table_users& users) {
     peak = {std::max(peak.reads, count.reads), std::max(peak.copies, count.copies)};
     copies += count.copies;
   }
-  const std::uint64_t size = bytes_of(fleet.table());
-  std::cout << "    the table: " << fleet.table().newest().seq - writes_before << " writes; at most " << peak.reads
-            << " reads/s (target " << reads_target << "); " << copies << " copies, at most " << peak.copies << "/s or "
-            << peak.copies * size / 1'000'000 << " MB/s\n";
-  return peak.reads + peak.copies <= reads_target;
+  run.add(count_row("Table writes" + occasion, fleet.table().newest().seq - writes_before));
+  run.add(count_row("Peak table reads per second" + occasion, peak.reads + peak.copies, "ops/s",
+                    {{.at_most = reads_target}}));
+  run.add(count_row("Reads of the whole table" + occasion, copies));
+  run.add(count_row("Peak traffic of whole-table reads" + occasion, peak.copies * bytes_of(fleet.table()) / 1'000'000,
+                    "MB/s"));
 }
 
-/// Returns whether the targets are met. `users`: null if the load is not counted.
-bool run_event(ideal_fleet fleet, const table_users* users, const std::string& event, std::size_t zones) {
+/// Throws if the placement is wrong afterwards. `users`: null if the load is not counted.
+void run_event(results::run& run, ideal_fleet fleet, const table_users* users, const std::string& event,
+               std::size_t zones) {
+  const std::string occasion = " after " + std::to_string(changed_nodes) + " nodes are " + event + zones_label(zones);
   const std::uint64_t moves_before = fleet.moves();
   const std::uint64_t handovers_before = fleet.handovers();
   const std::uint64_t fewest = change_nodes(fleet, event, zones);
-  std::cout << "  " << event << ' ' << changed_nodes << " nodes\n";
-  table_users own = users == nullptr ? table_users{} : *users;
-  const bool is_light = users == nullptr || count_load(fleet, own);
-  const std::string broken = fleet.settle() ? sim::broken_rule_of_placement(fleet.rows(), fleet.present()) : "no rest";
-  const std::uint64_t moves = fleet.moves() - moves_before;
-  std::cout << "    moves: ours " << moves << ", floor " << fewest << ", target " << fewest * 3 / 2
-            << "; heads handed over: " << fleet.handovers() - handovers_before << (broken.empty() ? "" : "; " + broken)
-            << '\n';
-  return is_light && broken.empty() && 2 * moves <= 3 * fewest;
+  if (users != nullptr) count_load(run, fleet, *users, occasion);
+  if (!fleet.settle()) throw std::runtime_error{"the placement does not settle" + occasion};
+  if (const std::string broken = sim::broken_rule_of_placement(fleet.rows(), fleet.present()); !broken.empty())
+    throw std::runtime_error{"wrong placement" + occasion + ": " + broken};
+  const char* const floor = "fewest possible";
+  const results::row moves =
+      count_row("Replicas moved" + occasion, fleet.moves() - moves_before, "", {{.at_most = 1.5, .of = floor}});
+  run.add(moves);
+  run.add(bench::floor_row(moves, floor, static_cast<double>(fewest)));
+  run.add(count_row("Heads handed over" + occasion, fleet.handovers() - handovers_before));
 }
 
-bool run_fleet(std::size_t zones) {
+void run_fleet(results::run& run, std::size_t zones) {
+  const std::string label = zones_label(zones);
   ideal_fleet fleet{nodes, 3};
   for (std::size_t i = 0; i < nodes; ++i) fleet.add(zone_of(i, zones));
-  bool is_met = fleet.settle();
+  const bool has_settled = fleet.settle();
   const auto began = std::chrono::steady_clock::now();
-  is_met = fleet.plan().empty() && is_met;
+  if (!has_settled || !fleet.plan().empty()) throw std::runtime_error{"the first placement does not settle" + label};
   const std::chrono::duration<double, std::milli> planning = std::chrono::steady_clock::now() - began;
-  std::cout << nodes << " nodes in " << std::max<std::size_t>(zones, 1) << (zones == 0 ? " zone" : " zones")
-            << ": the table has " << bytes_of(fleet.table()) / 1000 << " kB, and a plan takes " << std::fixed
-            << std::setprecision(1) << planning.count() << " ms\n";
+  run.add({"Placement", "Time to plan 1,000 chains on 1,000 nodes" + label, "artillery", planning.count(), "ms",
+           results::lower});
+  run.add(count_row("Size of the placement table" + label, bytes_of(fleet.table()) / 1000, "kB"));
   table_users users;
   if (zones != 0) {
     users.run_second(fleet);  // all nodes start
     const requests idle = users.run_second(fleet);
-    std::cout << "  at rest: " << idle.reads << " reads/s, " << idle.copies << " copies\n";
+    run.add(count_row("Table reads per second when idle" + label, idle.reads + idle.copies, "ops/s"));
   }
-  for (const char* event : {"add", "drain", "lose"})
-    is_met = run_event(fleet, zones == 0 ? nullptr : &users, event, zones) && is_met;
-  return is_met;
+  for (const char* event : {"added", "drained", "lost"})
+    run_event(run, fleet, zones == 0 ? nullptr : &users, event, zones);
 }
 
 }  // namespace
 
-int main() {
-  const bool without_zones = run_fleet(0);
-  const bool is_met = run_fleet(3) && without_zones;
-  std::cout << (is_met ? "all targets are met\n" : "a target is missed\n");
-  return is_met ? 0 : 1;
+int main(int argc, char** argv) {
+  const bool checks_targets = argc == 2 && std::string_view{argv[1]} == "--check";
+  if (argc > 1 && !checks_targets) {
+    std::fputs("usage: bench_placement [--check]\n", stderr);
+    return 2;
+  }
+  auto run = results::start_run("placement", {{"nodes", std::to_string(nodes)}, {"chains", std::to_string(nodes)}});
+  const int code = bench::measure_and_print(run, [&] {
+    run_fleet(run, 0);
+    run_fleet(run, 3);
+  });
+  if (code != 0 || !checks_targets) return code;
+  const std::vector<std::string> missed = results::missed_targets(run);
+  for (const std::string& each : missed) std::fprintf(stderr, "bench_placement: %s\n", each.c_str());
+  return missed.empty() ? 0 : 1;
 }

@@ -2,13 +2,12 @@
 // 100,000 keys in random order). The floor is a lookup of the same key in std::unordered_map<std::string, bytes> and
 // one reading of CLOCK_BOOTTIME. Like the replica, the floor shares the value and does not copy it. A second floor only
 // borrows the value. Also compares 16 keys in one call with 16 lookups, and measures two threads at once. All sides are
-// measured alternately in one run, so that they run under the same conditions. All results are medians.
+// measured alternately in one run, so that they run under the same conditions.
 //
-//   bench_read_floor [pairs] [reads per turn]
+//   bench_read_floor [rounds] [reads per turn]
 
 #include <time.h>
 
-#include <algorithm>
 #include <array>
 #include <asio/detached.hpp>
 #include <asio/io_context.hpp>
@@ -16,9 +15,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
-#include <functional>
 #include <numeric>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -29,7 +26,8 @@
 #include "artillery/replication.hpp"
 #include "base/random.hpp"
 #include "counts.hpp"
-#include "support/percentile.hpp"
+#include "floor_row.hpp"
+#include "measure_and_print.hpp"
 
 namespace {
 
@@ -183,26 +181,15 @@ double timed(std::size_t reads, std::size_t threads, Read read) {
   return static_cast<double>(all.count()) / static_cast<double>(reads);
 }
 
-/// Prints the medians, their ratio, and the range of the ratios of single pairs.
-void report(const char* what, const std::vector<double>& ours, const std::vector<double>& floor,
-            std::optional<double> target) {
-  std::vector<double> ratios(ours.size());
-  std::transform(ours.begin(), ours.end(), floor.begin(), ratios.begin(), std::divides{});
-  const auto [least, most] = std::minmax_element(ratios.begin(), ratios.end());
-  const double ratio = support::median(ours) / support::median(floor);
-  std::printf("%-44s ours %7.1f ns   floor %7.1f ns   ratio %.2f (%.2f to %.2f)", what, support::median(ours),
-              support::median(floor), ratio, *least, *most);
-  if (target) std::printf("   target <= %.2f   %s", *target, ratio <= *target ? "met" : "MISSED");
-  std::printf("\n");
+/// Adds a row of the replica, and one of the floor that shares values.
+void add_pair(results::run& run, results::row ours, results::target ratio, double floor) {
+  ratio.of = "std::unordered_map";
+  ours.targets = {ratio};
+  run.add(ours);
+  run.add(bench::floor_row(ours, ratio.of, floor));
 }
 
-}  // namespace
-
-int main(int argc, char** argv) {
-  const std::array wanted{bench::count{"pairs", 7}, bench::count{"reads per turn", 300'000, batch}};
-  const auto [pair_count, read_count] = bench::counts_of(argc, argv, "bench_read_floor", wanted);
-  const std::size_t pairs = pair_count;  // the lambdas below copy it; a structured binding cannot be copied
-  const std::size_t reads = read_count;
+void measure_all(results::run& run, std::size_t rounds, std::size_t reads) {
   const filled_replica filled;
   const replica& here = *filled;
   workload work;
@@ -213,36 +200,38 @@ int main(int argc, char** argv) {
   }
   for (std::size_t i = 0; i < 2 * reads; ++i) work.order.push_back(static_cast<std::uint32_t>(random.below(keys)));
 
-  std::vector<double> ours, floor, borrowed, batched, floor_batched, ours_two, floor_two;
-  for (std::size_t pair = 0; pair <= pairs; ++pair) {
-    const double f = timed(reads, 1, [&](std::size_t) { return read_floor<bytes>(work, 0, reads); });
-    const double o = timed(reads, 1, [&](std::size_t) { return read_ours(work, here, 0, reads); });
-    const double b = timed(reads, 1, [&](std::size_t) { return read_floor_batched(work, 0, reads); });
-    const double m = timed(reads, 1, [&](std::size_t) { return read_ours_batched(work, here, 0, reads); });
-    const double v = timed(reads, 1, [&](std::size_t) { return read_floor<bytes_view>(work, 0, reads); });
-    const double f2 =
+  for (std::size_t round = 0; round <= rounds; ++round) {
+    const double floor = timed(reads, 1, [&](std::size_t) { return read_floor<bytes>(work, 0, reads); });
+    const double ours = timed(reads, 1, [&](std::size_t) { return read_ours(work, here, 0, reads); });
+    const double floor_batched = timed(reads, 1, [&](std::size_t) { return read_floor_batched(work, 0, reads); });
+    const double batched = timed(reads, 1, [&](std::size_t) { return read_ours_batched(work, here, 0, reads); });
+    const double borrowed = timed(reads, 1, [&](std::size_t) { return read_floor<bytes_view>(work, 0, reads); });
+    const double floor_two =
         timed(2 * reads, 2, [&](std::size_t t) { return read_floor<bytes>(work, t * reads, (t + 1) * reads); });
-    const double o2 =
+    const double ours_two =
         timed(2 * reads, 2, [&](std::size_t t) { return read_ours(work, here, t * reads, (t + 1) * reads); });
-    if (pair == 0) continue;  // the first pair only warms the caches
-    floor.push_back(f);
-    ours.push_back(o);
-    borrowed.push_back(v);
-    floor_batched.push_back(b);
-    batched.push_back(m);
-    floor_two.push_back(f2);
-    ours_two.push_back(o2);
+    if (round == 0) continue;  // it only warms the caches
+    const char* const group = "Reads in process";
+    const results::row single{
+        group, "CPU time of a strong read inside a replica's process", "artillery", ours, "ns", results::lower};
+    add_pair(run, single, {.at_most = 1.3}, floor);
+    run.add(bench::floor_row(single, "std::unordered_map, borrowed value", borrowed));
+    add_pair(run,
+             {group, "CPU time per key of an in-process read of 16 keys", "artillery", batched, "ns", results::lower},
+             {.at_most = 1.3}, floor_batched);
+    add_pair(run, {group, "Speed-up of in-process reads with two threads", "artillery", 2 * ours / ours_two, "×"},
+             {.at_least = 0.9}, 2 * floor / floor_two);
   }
-  std::printf(
-      "strong clean read in process: %zu pairs of %zu reads, %zu keys, %zu-byte values, medians of processor time per "
-      "read\n",
-      pairs, reads, keys, value_size);
-  report("one key, the floor shares the value", ours, floor, 1.3);
-  report("one key, the floor borrows the value", ours, borrowed, std::nullopt);
-  report("16 keys in a call, the floor shares them", batched, floor_batched, 1.3);
-  const double gain = 2 * support::median(ours) / support::median(ours_two);
-  const double floor_gain = 2 * support::median(floor) / support::median(floor_two);
-  std::printf("%-44s ours %7.2f x    floor %7.2f x    ratio %.2f   target >= 0.90   %s\n", "gain of two threads", gain,
-              floor_gain, gain / floor_gain, gain / floor_gain >= 0.9 ? "met" : "MISSED");
-  return 0;
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  const std::array wanted{bench::count{"rounds", 7}, bench::count{"reads per turn", 300'000, batch}};
+  const auto counts = bench::counts_of(argc, argv, "bench_read_floor", wanted);
+  auto run = results::start_run("read_floor", {{"rounds", std::to_string(counts[0])},
+                                               {"reads per turn", std::to_string(counts[1])},
+                                               {"keys", std::to_string(keys)},
+                                               {"value size", std::to_string(value_size)}});
+  return bench::measure_and_print(run, [&] { measure_all(run, counts[0], counts[1]); });
 }

@@ -3,20 +3,21 @@
 // writes, and the cost of a change in simulated clusters.
 //
 //   ./dev bench shared_state [--peers] [--only processes,probes,simulated,owners] [--nodes 32] [--changes 64]
-//                            [--simulated 10,100,1000] [--writers 100] [--keys 1000000] [-o table|json]
+//                            [--simulated 10,100,1000] [--writers 100] [--keys 1000000]
 
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdio>
-#include <exception>
 #include <stdexcept>
 #include <string>
 #include <vector>
 
 #include "library.hpp"
+#include "measure_and_print.hpp"
 #include "own_network.hpp"
+#include "package_version.hpp"
 #include "run_resources.hpp"
 #include "state_trials.hpp"
 #include "support/scratch_directory.hpp"
@@ -31,11 +32,12 @@ struct state_options {
   std::size_t keys = 1'000'000;
 };
 
-void measure_groups(const state_options& wanted, std::vector<bench::row>& rows) {
+void measure_groups(const state_options& wanted, results::run& run) {
   const auto begins = [&](const char* group, const std::string& missing = {}) {
     if (std::ranges::count(wanted.only, group) == 0) return false;
-    std::fprintf(stderr, "%s: %s%s\n", group, missing.empty() ? "running" : "skipped: it needs ", missing.c_str());
-    return missing.empty();
+    if (!missing.empty()) throw std::runtime_error{std::string{"the group '"} + group + "' needs " + missing};
+    std::fprintf(stderr, "%s: running\n", group);
+    return true;
   };
   const std::string memberlist = peers::program_of(peers::library::memberlist);
   if (wanted.processes.with_memberlist && ::access(memberlist.c_str(), X_OK) != 0) {
@@ -43,20 +45,20 @@ void measure_groups(const state_options& wanted, std::vector<bench::row>& rows) 
                              " was not built; Debian: apt-get install golang-go "
                              "golang-github-hashicorp-memberlist-dev, and configure again"};
   }
-  if (begins("owners")) peers::measure_owners(wanted.keys, rows);
-  if (begins("simulated")) peers::measure_simulated(wanted.simulated, wanted.writers, rows);
+  if (begins("owners")) peers::measure_owners(wanted.keys, run);
+  if (begins("simulated")) peers::measure_simulated(wanted.simulated, wanted.writers, run);
   const auto interrupt = demo::interrupts();  // only now, since the groups above do not watch it
   const support::scratch_directory scratch;
   const peers::process_site site{scratch.path(), interrupt.number()};
-  if (begins("processes", peers::own_network::missing())) peers::measure_processes(wanted.processes, site, rows);
-  if (begins("probes", peers::own_network::missing())) peers::measure_probes(site, rows);
+  if (begins("processes", peers::own_network::missing())) peers::measure_processes(wanted.processes, site, run);
+  if (begins("probes", peers::own_network::missing())) peers::measure_probes(site, run);
+  peers::record_package_version(run, "memberlist", "golang-github-hashicorp-memberlist-dev");
 }
 
 }  // namespace
 
 int main(int count, char** words) {
   state_options wanted;
-  std::string format = "table";
   CLI::App app{"Measures shared state and the owners of keys. Processes need root.", "bench_shared_state"};
   app.option_defaults()->always_capture_default();
   app.add_flag("--peers", wanted.processes.with_memberlist, "Also measure memberlist");
@@ -68,24 +70,13 @@ int main(int count, char** words) {
       ->check(CLI::Range(4, 5'000));
   app.add_option("--writers", wanted.writers, "Most simulated members with a map")->check(CLI::Range(1, 5'000));
   app.add_option("--keys", wanted.keys, "Number of keys that get an owner")->check(CLI::Range(1'000, 100'000'000));
-  app.add_option("-o,--format", format, "How to print")->check(CLI::IsMember({"table", "json"}));
   try {
     app.parse(count, words);
   } catch (const CLI::ParseError& wrong) {
     return app.exit(wrong) == 0 ? 0 : 2;
   }
-  std::vector<bench::row> rows;
-  bool has_failed = false;
-  try {
-    measure_groups(wanted, rows);
-  } catch (const std::exception& failed) {
-    std::fprintf(stderr, "bench_shared_state: %s\n", failed.what());
-    has_failed = true;
-  }
-  if (format == "json") {
-    std::printf("%s\n", bench::to_json(rows).dump(2).c_str());
-  } else {
-    std::printf("%s%s", bench::to_table(rows).c_str(), bench::to_percentile_table(rows).c_str());
-  }
-  return bench::tell_missed(rows) && !has_failed ? 0 : 1;
+  auto run = results::start_run("shared_state", {{"changes", std::to_string(wanted.processes.changes)},
+                                                 {"simulated writers", std::to_string(wanted.writers)},
+                                                 {"keys", std::to_string(wanted.keys)}});
+  return bench::measure_and_print(run, [&] { measure_groups(wanted, run); });
 }

@@ -1,7 +1,6 @@
 // The log of a durable replica: records of 100 bytes, written and synced in groups of 256, beside the same bytes that
 // are only appended and synced. Both are measured alternately in one run, on the disk of the temporary directory
-// (TMPDIR). Then the time to read small objects back at a restart, from a copy and from records. All results are
-// medians.
+// (TMPDIR). Then the time to read small objects back at a restart, from a copy and from records.
 //
 //   bench_storage_log [rounds] [groups per round] [objects]
 
@@ -18,15 +17,14 @@
 #include <filesystem>
 #include <mutex>
 #include <string>
-#include <system_error>
 #include <vector>
 
 #include "artillery/replication/memory_store.hpp"
 #include "base/codec/crc32c.hpp"
-#include "bench_row.hpp"
 #include "counts.hpp"
+#include "floor_row.hpp"
+#include "measure_and_print.hpp"
 #include "replication/storage/io/chain_disk.hpp"
-#include "support/percentile.hpp"
 #include "support/scratch_directory.hpp"
 
 namespace {
@@ -43,14 +41,6 @@ constexpr chain_disk::meaning meant{1, {1, 1}};
 [[noreturn]] void give_up(const std::string& why) {
   std::fprintf(stderr, "bench_storage_log: %s\n", why.c_str());
   std::exit(1);
-}
-
-support::scratch_directory directory_on_measured_disk() {
-  try {
-    return support::scratch_directory{std::filesystem::temp_directory_path().string()};
-  } catch (const std::system_error& error) {
-    give_up(error.what());
-  }
 }
 
 std::string key_of(std::uint64_t number) {
@@ -176,65 +166,66 @@ cost read_back(const std::string& path, std::size_t objects) {
   return spent;
 }
 
+results::row time_row(const std::string& measure, double microseconds,
+                      const std::vector<results::target>& targets = {}) {
+  return {.group = "Write-ahead log",
+          .measure = measure,
+          .value = microseconds,
+          .unit = "us",
+          .better = results::lower,
+          .targets = targets};
+}
+
+void measure_writes(results::run& run, const support::scratch_directory& at, std::size_t rounds, std::size_t groups) {
+  const auto add_pair = [&](const char* name, double ours, double plain) {
+    const char* const floor = "append and fsync";
+    const results::row row = time_row(name, ours, {{.at_most = 2, .of = floor}});
+    run.add(row);
+    run.add(bench::floor_row(row, floor, plain));
+  };
+  written_log log{at.file("log")};
+  std::uint64_t seq = 0;
+  for (std::size_t round = 0; round < rounds; ++round) {
+    std::vector<record> records;
+    while (records.size() < groups * group_size) records.push_back(record_of(++seq));
+    const cost ours = log.write(records);
+    const cost plain = append_plainly(at, groups);
+    add_pair("Time to log a record, 256 per fsync", ours.time, plain.time);
+    add_pair("CPU time to log a record, 256 per fsync", ours.processor, plain.processor);
+  }
+}
+
+void measure_restarts(results::run& run, const support::scratch_directory& at, std::size_t objects) {
+  written_log{at.file("snapshot")}.keep_copy(objects);
+  {
+    std::vector<record> records;
+    while (records.size() < objects) records.push_back(record_of(records.size() + 1));
+    written_log{at.file("records")}.write(records);
+  }
+  for (const std::string source : {"snapshot", "records"}) {
+    for (std::size_t round = 0; round < 3; ++round) {
+      const cost spent = read_back(at.file(source), objects);
+      run.add(time_row("Time to load an object from the log's " + source, spent.time, {{.at_most = 1}}));
+      run.add(time_row("CPU time to load an object from the log's " + source, spent.processor));
+    }
+  }
+}
+
+void measure_all(results::run& run, std::size_t rounds, std::size_t groups, std::size_t objects) {
+  const support::scratch_directory at{std::filesystem::temp_directory_path().string()};
+  measure_writes(run, at, rounds, groups);
+  measure_restarts(run, at, objects);
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
-  const auto [rounds, groups, objects] =
-      bench::counts_of(argc, argv, "bench_storage_log",
-                       std::array<bench::count, 3>{{{"rounds", 9}, {"groups per round", 200}, {"objects", 1'000'000}}});
-  const auto at = directory_on_measured_disk();
-  std::vector<double> our_time;
-  std::vector<double> our_processor;
-  std::vector<double> floor_time;
-  std::vector<double> floor_processor;
-  {
-    written_log log{at.file("log")};
-    std::uint64_t seq = 0;
-    for (std::size_t round = 0; round < rounds; ++round) {
-      std::vector<record> records;
-      while (records.size() < groups * group_size) records.push_back(record_of(++seq));
-      const cost ours = log.write(records);
-      const cost plain = append_plainly(at, groups);
-      our_time.push_back(ours.time);
-      our_processor.push_back(ours.processor);
-      floor_time.push_back(plain.time);
-      floor_processor.push_back(plain.processor);
-    }
-  }
-  {
-    written_log log{at.file("copy")};
-    log.keep_copy(objects);
-  }
-  {
-    written_log log{at.file("records")};
-    std::vector<record> records;
-    while (records.size() < objects) records.push_back(record_of(records.size() + 1));
-    log.write(records);
-  }
-  std::vector<bench::row> rows;
-  for (const char* kind : {"copy", "records"}) {
-    std::vector<double> time;
-    std::vector<double> processor;
-    for (std::size_t round = 0; round < 3; ++round) {
-      const cost spent = read_back(at.file(kind), objects);
-      time.push_back(spent.time);
-      processor.push_back(spent.processor);
-    }
-    const std::string measured = std::string{"an object, read from "} + (kind[0] == 'c' ? "a " : "") + kind;
-    rows.push_back({measured, "us", support::median(time), "", 1.0, {{"processor time", support::median(processor)}}});
-  }
-
-  const double floor = support::median(floor_time);
-  const double floor_work = support::median(floor_processor);
-  const bench::row written{"a record, written and synced", "us", support::median(our_time), "", 2 * floor,
-                           {{"append and sync", floor}}};
-  const bench::row worked{"its processor time",
-                          "us",
-                          support::median(our_processor),
-                          "",
-                          2 * floor_work,
-                          {{"append and sync", floor_work}}};
-  rows.insert(rows.begin(), {written, worked});
-  std::fputs(bench::to_table(rows).c_str(), stdout);
-  return bench::tell_missed(rows) ? 0 : 1;
+  const std::array wanted{bench::count{"rounds", 9}, bench::count{"groups per round", 200},
+                          bench::count{"objects", 1'000'000}};
+  const auto counts = bench::counts_of(argc, argv, "bench_storage_log", wanted);
+  auto run = results::start_run("storage_log", {{"rounds", std::to_string(counts[0])},
+                                                {"groups per round", std::to_string(counts[1])},
+                                                {"objects", std::to_string(counts[2])},
+                                                {"record size", std::to_string(key_size + value_size)}});
+  return bench::measure_and_print(run, [&] { measure_all(run, counts[0], counts[1], counts[2]); });
 }

@@ -7,11 +7,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <stdexcept>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "artillery/replication/memory_store.hpp"
+#include "floor_row.hpp"
+#include "timed_cases.hpp"
 
 namespace {
 
@@ -43,7 +46,7 @@ void scan_store(benchmark::State& state) {
   std::size_t step = 0;
   while (state.KeepRunning()) {
     const auto found = store.scan({scattered_key(step++, objects - page), {}}, key_order::ascending, page);
-    if (found.size() != page) state.SkipWithError("the scan lacks objects");
+    if (found.size() != page) throw std::runtime_error{"the scan lacks objects"};
   }
 }
 
@@ -66,26 +69,18 @@ void add_all(benchmark::State& state) {
     Objects all;
     fill(all);
   }
-  state.SetItemsProcessed(state.iterations() * static_cast<std::int64_t>(objects));
 }
-
-void add_to_store(benchmark::State& state) {
-  add_all<memory_store>(state);
-}
-
-void add_to_map(benchmark::State& state) {
-  add_all<std::map<std::string, bytes>>(state);
-}
-
-BENCHMARK(scan_store)->Unit(benchmark::kMicrosecond);
-BENCHMARK(scan_map)->Unit(benchmark::kMicrosecond);
-BENCHMARK(add_to_store)->Unit(benchmark::kMillisecond);
-BENCHMARK(add_to_map)->Unit(benchmark::kMillisecond);
 
 }  // namespace
 
 int main(int argc, char** argv) {
-  benchmark::Initialize(&argc, argv);
-  if (benchmark::ReportUnrecognizedArguments(argc, argv)) return 2;
-  benchmark::RunSpecifiedBenchmarks();
+  const results::row scanning{"Memory store", "CPU time to scan 100 objects of a store"};
+  const results::row adding{"Memory store", "CPU time to add 100,000 objects to a store in random order"};
+  const std::vector<bench::timed_case> cases{
+      {scan_store, scanning, benchmark::kMicrosecond},
+      {scan_map, bench::floor_row(scanning, "std::map"), benchmark::kMicrosecond},
+      {add_all<memory_store>, adding, benchmark::kMillisecond},
+      {add_all<std::map<std::string, bytes>>, bench::floor_row(adding, "std::map"), benchmark::kMillisecond}};
+  const results::named_texts settings{{"objects", std::to_string(objects)}, {"value size", std::to_string(value_size)}};
+  return bench::run_timed_cases(argc, argv, results::start_run("store_scan", settings), cases);
 }

@@ -15,9 +15,13 @@ artillery_test(lease_model_tests
   SOURCES lease_model.cpp lease_model_test.cpp "${table}/rows.cpp" "${table}/table_authority.cpp" LINKS replication)
 target_compile_definitions(lease_model_tests PRIVATE ARTILLERY_MUTANTS)
 
+if(NOT artillery_has_json)
+  return()
+endif()
+
 # The benchmark `placement` counts, and so its targets hold on any machine.
-artillery_program(placement_targets SOURCES "${PROJECT_SOURCE_DIR}/bench/placement.cpp" ${fleet} LINKS chains)
+artillery_program(placement_targets SOURCES "${PROJECT_SOURCE_DIR}/bench/placement.cpp" ${fleet} LINKS chains results)
 target_include_directories(placement_targets PRIVATE "${PROJECT_SOURCE_DIR}/tests")
 artillery_tier(long placement_targets)
-add_test(NAME "1,000 nodes meet the targets for moves and for the load on their table" COMMAND placement_targets)
+add_test(NAME "1,000 nodes meet the targets for moves and for the load on their table" COMMAND placement_targets --check)
 set_tests_properties("1,000 nodes meet the targets for moves and for the load on their table" PROPERTIES LABELS long TIMEOUT 600)

@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "bench_row.hpp"
 #include "product.hpp"
+#include "results/row.hpp"
 
 namespace peers::discovery {
 
@@ -24,6 +24,6 @@ struct sample {
 };
 
 /// Returns our figures with those of the peers, the floor and the targets.
-[[nodiscard]] std::vector<bench::row> rows_of(const std::vector<sample>& samples);
+[[nodiscard]] std::vector<results::row> rows_of(const std::vector<sample>& samples);
 
 }  // namespace peers::discovery

@@ -4,10 +4,10 @@ namespace peers::discovery {
 
 std::string_view to_string(product of) noexcept {
   switch (of) {
-    case product::ours: return "ours";
-    case product::avahi: return "avahi";
-    case product::zeroconf: return "zeroconf";
-    case product::floor: return "floor";
+    case product::ours: return "artillery";
+    case product::avahi: return "Avahi";
+    case product::zeroconf: return "python-zeroconf";
+    case product::floor: return "plain socket";
   }
   return {};
 }

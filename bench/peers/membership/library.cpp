@@ -4,7 +4,7 @@ namespace peers {
 
 std::string_view to_string(library of) noexcept {
   switch (of) {
-    case library::ours: return "ours";
+    case library::ours: return "artillery";
     case library::memberlist: return "memberlist";
     case library::serf: return "serf";
     case library::memberlist_20ms: return "memberlist-20ms";
@@ -13,9 +13,15 @@ std::string_view to_string(library of) noexcept {
   return {};
 }
 
+std::string system_of(library of) {
+  const library plain = with_defaults(of);
+  const std::string name{plain == library::serf ? "Serf" : to_string(plain)};
+  return of == plain ? name : name + ", 20 ms gossip";
+}
+
 std::string program_of(library of) {
   const std::string folder = PEER_PROGRAMS;
-  return folder + '/' + (of == library::ours ? "artillery" : std::string{to_string(with_defaults(of))}) + "_peer";
+  return folder + '/' + std::string{to_string(with_defaults(of))} + "_peer";
 }
 
 std::vector<std::string> command_of(library of, const std::string& name, const std::string& place) {

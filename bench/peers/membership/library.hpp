@@ -14,7 +14,11 @@ enum class library : std::uint8_t { ours, memberlist, serf, memberlist_20ms, ser
 inline constexpr std::array all_libraries{library::ours, library::memberlist, library::serf, library::memberlist_20ms,
                                           library::serf_20ms};
 
+/// The name in messages and file names.
 [[nodiscard]] std::string_view to_string(library of) noexcept;
+
+/// The name in results.
+[[nodiscard]] std::string system_of(library of);
 
 /// The program that runs a node of that library.
 [[nodiscard]] std::string program_of(library of);

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdio>
 #include <numeric>
-#include <optional>
 #include <set>
+#include <string>
+#include <utility>
 
 #include "support/percentile.hpp"
 
@@ -30,42 +30,46 @@ using kind = wish::kind;
 constexpr double idle_datagrams_max = 2.0 + 1.0 / 60;
 
 constexpr std::array wishes{
-    wish{measure::views_full, statistic::median, "all joined at once until every view is full, median", "s",
+    wish{measure::views_full, statistic::median, "Median time until simultaneous joins are complete", "s",
          kind::faster_peer},
-    wish{measure::cpu, statistic::mean, "processor per node and minute, idle", "s", kind::at_most, 0.05},
-    wish{measure::resident, statistic::mean, "resident memory per node", "MiB", kind::at_most, 4.0},
-    wish{measure::own_memory, statistic::mean, "memory that a node shares with no other", "MiB"},
-    wish{measure::datagrams, statistic::mean, "datagrams per node and second, idle", "", kind::at_most,
+    wish{measure::cpu, statistic::mean, "CPU time per minute of an idle node", "s", kind::at_most, 0.05},
+    wish{measure::resident, statistic::mean, "Resident memory per node", "MiB", kind::at_most, 4.0},
+    wish{measure::own_memory, statistic::mean, "Private memory per node", "MiB"},
+    wish{measure::datagrams, statistic::mean, "Datagrams per second of an idle node", "", kind::at_most,
          idle_datagrams_max},
-    wish{measure::payload, statistic::mean, "bytes in them per node and second, idle", "B", kind::at_most, 83.0},
-    wish{measure::event, statistic::median, "event of 64 bytes at the last node, median", "ms", kind::at_most, 50.0},
-    wish{measure::event, statistic::worst, "event of 64 bytes at the last node, worst", "ms"},
-    wish{measure::event_datagrams, statistic::mean, "datagrams per event and node", ""},
-    wish{measure::event_bytes, statistic::mean, "bytes in them per event and node", "B"},
-    wish{measure::late, statistic::sum, "events that took more than 5 s", ""},
-    wish{measure::missed, statistic::sum, "events that missed a node", "", kind::at_most, 0.0},
-    wish{measure::event_under_loss, statistic::median, "event at the last node, 10 % loss, median", "ms"},
-    wish{measure::late_under_loss, statistic::sum, "events that took more than 5 s, 10 % loss", ""},
-    wish{measure::missed_under_loss, statistic::sum, "events that missed a node, 10 % loss", "", kind::at_most, 0.0},
-    wish{measure::first_report, statistic::median, "SIGKILL until the first report, median", "s", kind::faster_peer},
-    wish{measure::first_report, statistic::worst, "SIGKILL until the first report, worst", "s", kind::at_most, 12.0},
-    wish{measure::last_report, statistic::median, "first report until the last, median", "s", kind::at_most, 0.5},
-    wish{measure::last_report, statistic::worst, "first report until the last, worst", "s", kind::at_most, 2.0},
-    wish{measure::half_killed, statistic::median, "half killed until every list is correct, median", "s",
+    wish{measure::payload, statistic::mean, "UDP payload per second of an idle node", "bytes", kind::at_most, 83.0},
+    wish{measure::event, statistic::median, "Median time for an event to reach all nodes", "ms", kind::at_most, 50.0},
+    wish{measure::event, statistic::worst, "Longest time for an event to reach all nodes", "ms"},
+    wish{measure::event_datagrams, statistic::mean, "Datagrams per event and node", ""},
+    wish{measure::event_bytes, statistic::mean, "UDP payload per event and node", "bytes"},
+    wish{measure::late, statistic::sum, "Events that took more than 5 s", ""},
+    wish{measure::missed, statistic::sum, "Events that missed a node", "", kind::at_most, 0.0},
+    wish{measure::event_under_loss, statistic::median, "Median time for an event to reach all nodes, 10 % loss", "ms"},
+    wish{measure::late_under_loss, statistic::sum, "Events that took more than 5 s, 10 % loss", ""},
+    wish{measure::missed_under_loss, statistic::sum, "Events that missed a node, 10 % loss", "", kind::at_most, 0.0},
+    wish{measure::first_report, statistic::median, "Median time until a crash is first reported", "s",
+         kind::faster_peer},
+    wish{measure::first_report, statistic::worst, "Longest time until a crash is first reported", "s", kind::at_most,
+         12.0},
+    wish{measure::last_report, statistic::median, "Median time from the first report of a crash to the last", "s",
+         kind::at_most, 0.5},
+    wish{measure::last_report, statistic::worst, "Longest time from the first report of a crash to the last", "s",
+         kind::at_most, 2.0},
+    wish{measure::half_killed, statistic::median, "Median time to detect the crash of half of the nodes", "s",
          kind::half_of_memberlist, 45.0},
-    wish{measure::all_but_one_killed, statistic::median, "all but one killed until its list is correct, median", "s",
+    wish{measure::all_but_one_killed, statistic::median, "Median time to detect the crash of all other nodes", "s",
          kind::half_of_memberlist, 45.0},
-    wish{measure::rejoin, statistic::median, "started again until every view is full, median", "s"},
-    wish{measure::leave, statistic::median, "leave at the last node, median", "s"},
-    wish{measure::leave, statistic::worst, "leave at the last node, worst", "s", kind::at_most, 1.0},
-    wish{measure::false_idle, statistic::sum, "false reports, idle", "", kind::at_most, 0.0},
-    wish{measure::false_loss_10, statistic::sum, "false reports, 10 % loss", "", kind::at_most, 0.0},
-    wish{measure::false_loss_25, statistic::sum, "false reports, 25 % loss", "", kind::at_most, 0.0},
-    wish{measure::false_stopped, statistic::sum, "false reports, an eighth stopped for 6 to 12 s", "", kind::at_most,
-         0.0},
-    wish{measure::false_starved, statistic::sum, "false reports, an eighth starved of the processor", "", kind::at_most,
-         0.0},
-    wish{measure::starved_reported, statistic::sum, "reports of those starved", ""},
+    wish{measure::rejoin, statistic::median, "Median time until a restarted node has rejoined", "s"},
+    wish{measure::leave, statistic::median, "Median time until all nodes report a leave", "s"},
+    wish{measure::leave, statistic::worst, "Longest time until all nodes report a leave", "s", kind::at_most, 1.0},
+    wish{measure::false_idle, statistic::sum, "False failure reports when idle", "", kind::at_most, 0.0},
+    wish{measure::false_loss_10, statistic::sum, "False failure reports, 10 % loss", "", kind::at_most, 0.0},
+    wish{measure::false_loss_25, statistic::sum, "False failure reports, 25 % loss", "", kind::at_most, 0.0},
+    wish{measure::false_stopped, statistic::sum, "False failure reports while an eighth of the nodes is paused", "",
+         kind::at_most, 0.0},
+    wish{measure::false_starved, statistic::sum, "False failure reports while an eighth of the nodes lacks CPU time",
+         "", kind::at_most, 0.0},
+    wish{measure::starved_reported, statistic::sum, "Failure reports about nodes that lack CPU time", ""},
 };
 
 double figure_of(std::vector<double> values, statistic how) {
@@ -88,86 +92,55 @@ std::vector<double> values_of(const std::vector<sample>& samples, measure what, 
   return values;
 }
 
-std::optional<bench::row> row_of(const std::vector<sample>& samples, const wish& wanted, std::size_t nodes) {
-  bench::row made{std::to_string(nodes) + " nodes: " + wanted.text, wanted.unit, 0, {}, {}, {}};
-  made.shows_percentiles = wanted.how == statistic::median;
-  if (wanted.target == kind::at_most || wanted.target == kind::half_of_memberlist) made.target = wanted.at_most;
+std::vector<results::target> targets_of(const std::vector<sample>& samples, const wish& wanted, std::size_t nodes) {
+  std::vector<results::target> targets;
+  switch (wanted.target) {
+    case kind::none: break;
+    case kind::at_most: targets.push_back({.at_most = wanted.at_most}); break;
+    case kind::faster_peer:
+      for (const library peer : {library::memberlist, library::serf}) {
+        if (!values_of(samples, wanted.what, nodes, peer).empty())
+          targets.push_back({.at_most = 1, .of = system_of(peer)});
+      }
+      break;
+    case kind::half_of_memberlist: {
+      const auto theirs = values_of(samples, wanted.what, nodes, library::memberlist);
+      targets.push_back({.at_most = std::max(wanted.at_most, theirs.empty() ? 0 : figure_of(theirs, wanted.how) / 2)});
+      break;
+    }
+  }
+  return targets;
+}
+
+void add_rows(std::vector<results::row>& rows, const std::vector<sample>& samples, const wish& wanted,
+              std::size_t nodes) {
   for (const library of : all_libraries) {
     const auto values = values_of(samples, wanted.what, nodes, of);
-    if (values.empty() && of == library::ours) return std::nullopt;
     if (values.empty()) continue;
-    made.samples.push_back({std::string{to_string(of)}, values});
-    const double figure = figure_of(values, wanted.how);
-    if (of == library::ours) {
-      made.ours = figure;
-      continue;
-    }
-    made.peers.emplace_back(to_string(of), figure);
-    if (wanted.target == kind::half_of_memberlist && of == library::memberlist)
-      made.target = std::max(wanted.at_most, figure / 2);
-    if (wanted.target == kind::faster_peer && of == with_defaults(of))
-      made.target = std::min(made.target.value_or(figure), figure);
+    results::row made{.group = "Membership",
+                      .measure = std::string{wanted.text} + ", " + std::to_string(nodes) + " nodes",
+                      .system = system_of(of),
+                      .value = figure_of(values, wanted.how),
+                      .unit = wanted.unit,
+                      .better = results::lower};
+    if (of == library::ours) made.targets = targets_of(samples, wanted, nodes);
+    if (wanted.how == statistic::median) made.percentiles = results::percentiles_of(values);
+    rows.push_back(std::move(made));
   }
-  return made;
 }
 
 }  // namespace
 
-std::string_view to_string(measure what) noexcept {
-  switch (what) {
-    case measure::views_full: return "views_full";
-    case measure::cpu: return "cpu";
-    case measure::resident: return "resident";
-    case measure::own_memory: return "own_memory";
-    case measure::datagrams: return "datagrams";
-    case measure::payload: return "payload";
-    case measure::event: return "event";
-    case measure::event_datagrams: return "event_datagrams";
-    case measure::event_bytes: return "event_bytes";
-    case measure::late: return "late";
-    case measure::missed: return "missed";
-    case measure::event_under_loss: return "event_under_loss";
-    case measure::late_under_loss: return "late_under_loss";
-    case measure::missed_under_loss: return "missed_under_loss";
-    case measure::first_report: return "first_report";
-    case measure::last_report: return "last_report";
-    case measure::half_killed: return "half_killed";
-    case measure::all_but_one_killed: return "all_but_one_killed";
-    case measure::rejoin: return "rejoin";
-    case measure::leave: return "leave";
-    case measure::false_idle: return "false_idle";
-    case measure::false_loss_10: return "false_loss_10";
-    case measure::false_loss_25: return "false_loss_25";
-    case measure::false_stopped: return "false_stopped";
-    case measure::false_starved: return "false_starved";
-    case measure::starved_reported: return "starved_reported";
-  }
-  return {};
-}
-
-std::vector<bench::row> rows_of(const std::vector<sample>& samples) {
-  std::vector<bench::row> rows;
+std::vector<results::row> rows_of(const std::vector<sample>& samples) {
+  std::vector<results::row> rows;
   for (const wish& wanted : wishes) {
     std::set<std::size_t> sizes;
     for (const sample& one : samples) {
       if (one.what == wanted.what) sizes.insert(one.nodes);
     }
-    for (const std::size_t nodes : sizes) {
-      if (auto made = row_of(samples, wanted, nodes)) rows.push_back(std::move(*made));
-    }
+    for (const std::size_t nodes : sizes) add_rows(rows, samples, wanted, nodes);
   }
   return rows;
-}
-
-std::string columns_of(const std::vector<sample>& samples) {
-  std::string text = "# measure library nodes value\n";
-  for (const sample& one : samples) {
-    char line[96];
-    std::snprintf(line, sizeof line, "%s %s %zu %.4f\n", std::string{to_string(one.what)}.c_str(),
-                  std::string{to_string(one.of)}.c_str(), one.nodes, one.value);
-    text += line;
-  }
-  return text;
 }
 
 }  // namespace peers

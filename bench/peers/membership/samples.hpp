@@ -2,12 +2,10 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <string>
-#include <string_view>
 #include <vector>
 
-#include "bench_row.hpp"
 #include "library.hpp"
+#include "results/row.hpp"
 
 namespace peers {
 
@@ -40,9 +38,6 @@ enum class measure : std::uint8_t {
   starved_reported
 };
 
-/// The name of the measure in the file of columns.
-[[nodiscard]] std::string_view to_string(measure what) noexcept;
-
 /// One measurement.
 struct sample {
   measure what;
@@ -53,9 +48,6 @@ struct sample {
 
 /// Returns our measurements with those of the peers, and the targets. If a target is the figure of the faster peer, it
 /// exists only with peers, and only peers with their default settings count.
-[[nodiscard]] std::vector<bench::row> rows_of(const std::vector<sample>& samples);
-
-/// Returns a line for each sample, for plot.gp.
-[[nodiscard]] std::string columns_of(const std::vector<sample>& samples);
+[[nodiscard]] std::vector<results::row> rows_of(const std::vector<sample>& samples);
 
 }  // namespace peers

@@ -39,7 +39,7 @@ double microseconds_per_call(std::span<const membership::member> members, std::s
 
 }  // namespace
 
-void measure_owners(std::size_t keys, std::vector<bench::row>& rows) {
+void measure_owners(std::size_t keys, results::run& run) {
   artillery::detail::random random{1};
   std::vector<membership::member> all(101);
   for (std::size_t i = 0; i < all.size(); ++i) {
@@ -57,14 +57,15 @@ void measure_owners(std::size_t keys, std::vector<bench::row>& rows) {
     if (after[i] != all.back().id) ++moved_to_others;
   }
   const double share = std::max(largest_share(before, hundred.size()), largest_share(after, all.size()));
-  rows.push_back(
-      own_row("owners: keys that move when one joins 100", "%", 100 * moved / static_cast<double>(keys), 1.2));
-  rows.push_back(own_row("owners: keys that move to an old member", "", moved_to_others, 0));
-  rows.push_back(own_row("owners: largest share of " + std::to_string(keys) + " keys", "x", share, 1.1));
-  rows.push_back(own_row("owners: a call for 1 of 100", "us", microseconds_per_call(hundred, keys / 20, 1)));
+  run.add(own_row("Keys that change their owner when a member joins 100 others", "%",
+                  100 * moved / static_cast<double>(keys), 1.2));
+  run.add(own_row("Keys that move between old members after a join", "", moved_to_others, 0));
+  run.add(own_row("Most keys of one owner, relative to the mean", "×", share, 1.1));
+  run.add(own_row("Time to find a key's owner among 100 members", "us", microseconds_per_call(hundred, keys / 20, 1)));
   for (std::size_t i = 0; i < all.size(); ++i)
     all[i].tags = {{"weight", std::to_string(1 + i % 4)}, {"zone", std::to_string(i % 3)}};
-  rows.push_back(own_row("owners: for 3, with weights and zones", "us", microseconds_per_call(hundred, keys / 20, 3)));
+  run.add(own_row("Time to find three owners among 100 members with weights and zones", "us",
+                  microseconds_per_call(hundred, keys / 20, 3)));
 }
 
 }  // namespace peers

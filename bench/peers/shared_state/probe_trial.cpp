@@ -14,6 +14,7 @@
 #include <variant>
 #include <vector>
 
+#include "floor_row.hpp"
 #include "membership/wire/message.hpp"
 #include "state_cluster.hpp"
 #include "state_trials.hpp"
@@ -113,23 +114,29 @@ double suspicions_in(const state_cluster& cluster) {
 
 }  // namespace
 
-void measure_probes(const process_site& site, std::vector<bench::row>& rows) {
+void measure_probes(const process_site& site, results::run& run) {
   constexpr std::size_t members = 8;
   const double timeout_ms = in_ms(membership::config::lan().probe_timeout);
+  const double indirect_probe_ms = timeout_ms / 5;  // the earliest time at which a member asks for indirect probes
   for (const write_shape& shape : {write_shape{"key", 16, 65'536}, write_shape{"key", 16'384, 64}}) {
     state_cluster cluster{library::ours, members, shape, site};
     const std::vector<double> idle = round_trips_during(cluster, [&] { cluster.wait(2s); });
     double rate = 0;
     const std::vector<double> busy = round_trips_during(cluster, [&] { rate = rewrite_maps(cluster, shape); });
     cluster.wait(membership::config::lan().probe_interval);  // the last probes end
-    const std::string label = "1 MiB in " + std::to_string(shape.keys) + " keys: ";
-    rows.push_back(own_row(label + "rewrites", "/s", rate));
-    rows.push_back(own_row(label + "probe round trip, p99", "ms", support::percentile(busy, 0.99), timeout_ms / 5));
-    rows.back().peers.emplace_back("idle", support::percentile(idle, 0.99));
-    rows.back().samples = {{"ours", busy}, {"idle", idle}};
-    rows.back().shows_percentiles = true;
-    rows.push_back(own_row(label + "probe round trip, slowest", "ms", support::percentile(busy, 1), timeout_ms));
-    rows.push_back(own_row(label + "suspicions", "", suspicions_in(cluster), 0));
+    const std::string label = ", maps of 1 MiB in " + std::to_string(shape.keys) + " keys";
+    results::row rewrites = own_row("Rewrites per second" + label, "ops/s", rate);
+    rewrites.better = results::higher;
+    run.add(rewrites);
+    results::row loaded = own_row("Probe latency (p99) during rewrites" + label, "ms", support::percentile(busy, 0.99),
+                                  indirect_probe_ms);
+    loaded.percentiles = results::percentiles_of(busy);
+    run.add(loaded);
+    results::row unloaded = bench::floor_row(loaded, "idle cluster", support::percentile(idle, 0.99));
+    unloaded.percentiles = results::percentiles_of(idle);
+    run.add(unloaded);
+    run.add(own_row("Slowest probe during rewrites" + label, "ms", support::percentile(busy, 1), timeout_ms));
+    run.add(own_row("Suspicions during rewrites" + label, "", suspicions_in(cluster), 0));
   }
 }
 

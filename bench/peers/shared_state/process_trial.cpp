@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "floor_row.hpp"
 #include "state_cluster.hpp"
 #include "state_trials.hpp"
 #include "support/percentile.hpp"
@@ -72,29 +73,34 @@ std::vector<double> count_idle_bytes(const std::vector<state_cluster*>& clusters
   return rates;
 }
 
-/// Returns a row with a percentile of the times. `theirs` is empty without memberlist.
-bench::row row_of_times(std::string measure, double share, const std::vector<double>& ours,
-                        const std::vector<double>& theirs) {
-  bench::row made = own_row(std::move(measure), "ms", support::percentile(ours, share));
-  made.shows_percentiles = true;
-  made.samples.push_back({"ours", ours});
-  if (theirs.empty()) return made;
-  made.peers.emplace_back("memberlist", support::percentile(theirs, share));
-  made.samples.push_back({"memberlist", theirs});
+/// Returns a row with a percentile of the times.
+results::row row_of_times(const std::string& measure, library of, double share, const std::vector<double>& times) {
+  results::row made = own_row(measure, "ms", support::percentile(times, share));
+  made.system = system_of(of);
+  made.percentiles = results::percentiles_of(times);
   return made;
 }
 
-/// Sets the target to a multiple of the peer's figure, if there is one.
-bench::row relative_to_peer(double factor, bench::row made) {
-  if (!made.peers.empty()) made.target = factor * made.peers.front().second;
-  return made;
+/// `rates` has the traffic of artillery with state, without state, and optionally that of memberlist.
+void add_idle_rows(results::run& run, const std::string& measure, const std::vector<double>& rates) {
+  results::row ours = own_row(measure, "bytes", rates[0]);
+  const results::row stateless = bench::floor_row(ours, "without state", rates[1]);
+  ours.targets.push_back({.at_most = 1.1, .of = stateless.system});
+  if (rates.size() > 2) {
+    results::row theirs = own_row(measure, ours.unit, rates[2]);
+    theirs.system = system_of(library::memberlist);
+    ours.targets.push_back({.at_most = 0.05, .of = theirs.system});
+    run.add(theirs);
+  }
+  run.add(ours);
+  run.add(stateless);
 }
 
 }  // namespace
 
 // memberlist runs only while it is measured, since its push-pulls take much processor time.
-void measure_processes(const process_plan& plan, const process_site& site, std::vector<bench::row>& rows) {
-  const std::string label = std::to_string(plan.members) + " processes: ";
+void measure_processes(const process_plan& plan, const process_site& site, results::run& run) {
+  const std::string label = ", " + std::to_string(plan.members) + " processes";
   state_cluster stateless{library::ours, plan.members, {}, site};
   state_cluster ours{library::ours, plan.members, whole_state, site};
   auto last_start = clock::now();
@@ -105,30 +111,29 @@ void measure_processes(const process_plan& plan, const process_site& site, std::
 
   std::vector<state_cluster*> clusters{&ours, &stateless};
   std::unique_ptr<state_cluster> theirs;
-  std::vector<double> their_changes;
+  results::row change =
+      row_of_times("Median time for a change to reach all members" + label, library::ours, 0.5, changes);
   if (plan.with_memberlist) {
     theirs = std::make_unique<state_cluster>(library::memberlist, plan.members, whole_state, site);
     clusters.push_back(theirs.get());
     last_start = clock::now();
     theirs->wait(gossip_end);
-    their_changes = time_writes(*theirs, small_change, plan.changes);
+    run.add(row_of_times(change.measure, library::memberlist, 0.5, time_writes(*theirs, small_change, plan.changes)));
+    change.targets = {{.at_most = 0.2, .of = system_of(library::memberlist)}};
   }
-  rows.push_back(relative_to_peer(0.2, row_of_times(label + "a change at all, median", 0.5, changes, their_changes)));
-  rows.push_back(row_of_times(label + "a write of 64 KiB at all, median", 0.5, rewrites, {}));
+  run.add(change);
+  run.add(row_of_times("Median time for a write of 64 KiB to reach all members" + label, library::ours, 0.5, rewrites));
 
   ours.wait(gossip_end);
   ours.wait(last_start + push_pull_period - clock::now());  // memberlist has no push-pull in its first period
-  const std::vector<double> idle = count_idle_bytes(clusters);
-  bench::row with_state = own_row(label + "an idle member sends", "B/s", idle[0]);
-  if (theirs) with_state.peers.emplace_back("memberlist", idle[2]);
-  rows.push_back(relative_to_peer(0.05, std::move(with_state)));
-  rows.push_back(own_row(label + "the same without any state", "B/s", idle[1]));
-  rows.push_back(own_row(label + "idle with state / without", "x", idle[0] / idle[1], 1.1));
+  add_idle_rows(run, "Traffic per second of an idle member with 64 KiB of state" + label, count_idle_bytes(clusters));
 
-  const std::vector<double> their_joins = theirs ? time_newcomers(*theirs) : std::vector<double>{};
+  const std::string joining = "Longest time until a new member has all state" + label;
+  if (theirs) run.add(row_of_times(joining, library::memberlist, 1, time_newcomers(*theirs)));
   theirs.reset();
-  rows.push_back(row_of_times(label + "a newcomer has all, slowest", 1, time_newcomers(ours), their_joins));
-  rows.back().target = 1'000;
+  results::row join = row_of_times(joining, library::ours, 1, time_newcomers(ours));
+  join.targets = {{.at_most = 1'000}};
+  run.add(join);
 }
 
 }  // namespace peers

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <system_error>
@@ -125,19 +126,20 @@ private:
 
 }  // namespace
 
-void measure_simulated(std::vector<std::size_t> sizes, std::size_t writers, std::vector<bench::row>& rows) {
+void measure_simulated(std::vector<std::size_t> sizes, std::size_t writers, results::run& run) {
   std::ranges::sort(sizes);
   change_cost smallest;
   for (const std::size_t members : sizes) {
     const change_cost cost = simulated_maps{members, writers}.measure();
     if (members == sizes.front()) smallest = cost;
     const double growth = std::log(static_cast<double>(members)) / std::log(static_cast<double>(sizes.front()));
-    const std::string label = std::to_string(members) + " simulated: a change";
-    rows.push_back(own_row(label + ", messages of a member", "", cost.messages));
-    if (members > sizes.front()) rows.back().target = smallest.messages * growth;
-    rows.push_back(own_row(label + ", bytes of a member", "B", cost.bytes));
-    if (members > sizes.front()) rows.back().target = smallest.bytes * growth;
-    rows.push_back(own_row(label + " at all, median", "ms", cost.time_ms));
+    const auto limit = [&](double base) {
+      return members > sizes.front() ? std::optional{base * growth} : std::nullopt;
+    };
+    const std::string label = ", " + std::to_string(members) + " simulated members";
+    run.add(own_row("Messages per change and member" + label, "", cost.messages, limit(smallest.messages)));
+    run.add(own_row("Payload per change and member" + label, "bytes", cost.bytes, limit(smallest.bytes)));
+    run.add(own_row("Median time for a change to reach all members" + label, "ms", cost.time_ms));
   }
 }
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "artillery/clock.hpp"
-#include "bench_row.hpp"
+#include "results/run.hpp"
 
 /// The groups of the benchmark of shared state; README.md describes them. Each appends its rows, and throws if its
 /// cluster does not work.
@@ -25,15 +25,17 @@ struct process_plan {
   bool with_memberlist = false;
 };
 
-void measure_processes(const process_plan& plan, const process_site& site, std::vector<bench::row>& rows);
-void measure_probes(const process_site& site, std::vector<bench::row>& rows);
-void measure_simulated(std::vector<std::size_t> sizes, std::size_t writers, std::vector<bench::row>& rows);
-void measure_owners(std::size_t keys, std::vector<bench::row>& rows);
+void measure_processes(const process_plan& plan, const process_site& site, results::run& run);
+void measure_probes(const process_site& site, results::run& run);
+void measure_simulated(std::vector<std::size_t> sizes, std::size_t writers, results::run& run);
+void measure_owners(std::size_t keys, results::run& run);
 
-/// Returns a row without a peer.
-[[nodiscard]] inline bench::row own_row(std::string measure, std::string unit, double ours,
-                                        std::optional<double> target = {}) {
-  return {std::move(measure), std::move(unit), ours, {}, target, {}};
+/// Returns a row of artillery, for a measure whose lower values are better.
+[[nodiscard]] inline results::row own_row(std::string measure, std::string unit, double value,
+                                          std::optional<double> at_most = {}) {
+  results::row made{"Shared state", std::move(measure), "artillery", value, std::move(unit), results::lower};
+  if (at_most) made.targets = {{.at_most = at_most}};
+  return made;
 }
 
 [[nodiscard]] inline double in_ms(artillery::duration length) {
