@@ -52,6 +52,11 @@ class Tables(InScratchFolder):
         self.assertIn("--:|\n| higher | 4 | c: 8 (0.50×) |\n| lower | 4 | a: 2 (2.00×) |\n\n",
                       self.generate("behind\n* | * | no floors"))
 
+    def test_results_are_left_out_only_explicitly(self) -> None:
+        save("a.json", rounds("artillery", 1) + rounds("artillery", 2, group="Reads", measure="Gets"))
+        self.assertIn("no table shows the group 'Reads'", self.generate("tables\nWrites", code=1))
+        self.assertNotIn("Gets", self.generate("tables\n*\nexcept Reads"))
+
     def test_names_stay_text(self) -> None:
         save("a.json", rounds("artillery", 1, measure=f"a|*b*\n{END}"))
         self.assertIn("| a&#124;&#42;b&#42;&#92;x0a&#60;!--", self.generate("figures\n*"))

@@ -157,6 +157,10 @@ std::string markdown_behind(const std::vector<group>& groups) {
 std::string markdown_percentiles(const std::vector<group>& groups) {
   std::vector<comparison> measures;
   for (const group& table : groups) measures.insert(measures.end(), table.measures.begin(), table.measures.end());
+  for (comparison& measure : measures) {
+    for (series& one : measure.systems)
+      one.label = join({one.label + (is_generator_limited(one) ? "†" : ""), failures_text(one)}, "; ");
+  }
   return markdown_table(percentile_table(measures));
 }
 

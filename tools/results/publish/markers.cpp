@@ -3,6 +3,7 @@
 #include <fnmatch.h>
 
 #include <algorithm>
+#include <set>
 #include <sstream>
 #include <stdexcept>
 #include <string_view>
@@ -78,12 +79,36 @@ void add_selected(std::vector<group>& to, const std::vector<group>& all, const s
     throw std::runtime_error{"no row matches '" + patterns[0] + " | " + patterns[1] + " | " + unused.front() + "'"};
 }
 
-/// `marker` has the kind in its first line, and a selector in each further line.
-std::string generate(const std::string& marker, const run_context& context, const std::vector<group>& all) {
+/// Removes the measures that "GROUP | MEASURE" selects.
+void remove_selected(std::vector<group>& from, const std::string& selector) {
+  std::vector<std::string> patterns = split_trimmed(selector, '|');
+  if (patterns.size() > 2) throw std::runtime_error{"'except' takes only a group and a measure"};
+  patterns.resize(2, "*");
+  std::size_t removed = 0;
+  for (group& table : from) {
+    if (!matches(patterns[0], table.name)) continue;
+    removed += std::erase_if(table.measures, [&](const comparison& one) { return matches(patterns[1], one.title()); });
+  }
+  if (removed == 0) throw std::runtime_error{"no row matches '" + selector + "'"};
+}
+
+/// `marker` has the kind in its first line, and a selector in each further line. Adds the groups that get a table of
+/// their own to `shown`.
+std::string generate(const std::string& marker, const run_context& context, const std::vector<group>& all,
+                     std::set<std::string>& shown) {
   const std::vector<std::string> lines = split_trimmed(marker, '\n');
   const std::string kind = lines.empty() ? "" : lines.front();
   std::vector<group> selected;
-  for (std::size_t i = 1; i < lines.size(); ++i) add_selected(selected, all, lines[i]);
+  for (std::size_t i = 1; i < lines.size(); ++i) {
+    if (constexpr std::string_view except = "except "; lines[i].starts_with(except)) {
+      remove_selected(selected, lines[i].substr(except.size()));
+    } else {
+      add_selected(selected, all, lines[i]);
+    }
+  }
+  if (kind == "tables" || kind == "percentiles") {
+    for (const group& table : selected) shown.insert(table.name);
+  }
   if (kind == "run") return markdown_run(context);
   if (kind == "tables") return markdown_tables(selected);
   if (kind == "figures") return markdown_figures(selected);
@@ -99,6 +124,7 @@ std::string fill_markers(const std::string& name, const std::string& document, c
   const compared_files compared = compare(files);
   std::string filled;
   std::string errors;
+  std::set<std::string> shown;
   std::size_t copied = 0;
   for (std::size_t at = document.find(marker_start); at != std::string::npos;
        at = document.find(marker_start, at + 1)) {
@@ -108,7 +134,7 @@ std::string fill_markers(const std::string& name, const std::string& document, c
     try {
       if (end >= document.find(marker_start, from)) throw std::runtime_error{std::string{marker_end} + " is missing"};
       const std::string text =
-          generate(document.substr(from, close - from), files.front().content.context, compared.groups);
+          generate(document.substr(from, close - from), files.front().content.context, compared.groups, shown);
       if (text.empty()) throw std::runtime_error{"the marker selects nothing to show"};
       filled += document.substr(copied, close - copied) + "-->\n\n" + text + '\n';
       copied = end;
@@ -118,6 +144,10 @@ std::string fill_markers(const std::string& name, const std::string& document, c
     }
   }
   if (!errors.empty()) throw std::runtime_error{errors};
+  for (const group& table : compared.groups) {
+    if (!shown.empty() && !shown.contains(table.name))
+      throw std::runtime_error{name + ": no table shows the group '" + table.name + "': add it to a marker"};
+  }
   return filled + document.substr(copied);
 }
 

@@ -96,22 +96,32 @@ std::string settings_text(const named_texts& settings) {
 }
 
 std::vector<std::string> guarantee_lines(const group& table) {
-  std::vector<std::string> labels;
-  std::map<std::string, std::map<std::string, std::vector<std::string>>> measures;  // by label and statement
+  using lists = std::map<std::string, std::vector<std::string>>;
+  std::vector<std::string> names;
+  std::map<std::string, lists> measures;  // by name and guarantees
   for (const comparison& measure : table.measures) {
     for (const series& one : measure.systems) {
       const row& facts = one.facts();
       if (facts.version.empty() && facts.guarantees.empty()) continue;
-      add_once(labels, one.label);
-      add_once(measures[one.label][join({join({one.label, facts.version}, " "), facts.guarantees}, ": ")],
-               facts.measure);
+      std::string name = one.label;  // the version goes before a variant: "libraft 0.15, batched"
+      if (!facts.version.empty())
+        name.insert(std::min(facts.system.find(", "), facts.system.size()), ' ' + facts.version);
+      add_once(names, name);
+      add_once(measures[name][facts.guarantees], facts.measure);
     }
   }
   std::vector<std::string> lines;
-  for (const std::string& label : labels) {
-    for (const auto& [statement, names] : measures[label])
-      lines.push_back(statement + (measures[label].size() > 1 ? " (in: " + join(names, "; ") + ')' : ""));
+  lists systems;  // by statement
+  for (const std::string& name : names) {
+    for (const auto& [guarantees, where] : measures[name]) {
+      const bool varies = measures[name].size() > 1 && !guarantees.empty();
+      const std::string statement = guarantees + (varies ? " (in: " + join(where, "; ") + ')' : "");
+      if (!systems.contains(statement)) lines.push_back(statement);
+      systems[statement].push_back(name);
+    }
   }
+  for (std::string& line : lines)
+    line = line.empty() ? "Versions: " + join(systems[line], "; ") : join(systems[line], " / ") + ": " + line;
   return lines;
 }
 

@@ -35,7 +35,7 @@ void add_once(std::vector<std::string>& parts, const std::string& part);
 [[nodiscard]] std::string notes_text(const series& one);
 [[nodiscard]] std::string settings_text(const named_texts& settings);
 
-/// A line with the version and guarantees of each system. Names the measures if these differ within the group.
+/// The versions and guarantees of the systems. Names the measures if the guarantees of a system vary.
 [[nodiscard]] std::vector<std::string> guarantee_lines(const group& table);
 /// The percentiles that any system has.
 [[nodiscard]] std::set<double> percents_in(const std::vector<comparison>& measures);
