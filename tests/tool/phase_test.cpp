@@ -139,6 +139,12 @@ TEST_CASE("a late timer is reported as the load generator's delay", "[bench]") {
   CHECK(row_with(found).generator_limited == true);
 }
 
+TEST_CASE("the results say if the load generator was busy, or had to wait for a CPU", "[bench]") {
+  CHECK(row_with({.processor_share = 0.9}).generator_limited == true);
+  CHECK(row_with({.processor_share = 0.5}).generator_limited == false);
+  CHECK_THAT(row_with({.waiting_share = 0.5}).note, Catch::Contains("waited for a CPU"));
+}
+
 TEST_CASE("failed operations end a run, and do not count as throughput", "[bench]") {
   simulated_system system;
   system.fails_from = 10ms;
@@ -157,6 +163,7 @@ TEST_CASE("a stall beyond the timeout ends a run, and later replies do not count
   const figures found = system.run({100, 1h});
   CHECK_THAT(found.ended_early, Catch::Contains("model did not complete an operation within 5s"));
   CHECK(found.succeeded() == 100);
+  CHECK(found.length() == 991ms);
   CHECK(total_of(found.failed) == 4);
   CHECK(found.unsent.count() == 496);
 }

@@ -46,6 +46,7 @@ struct figures {
   latencies unsent{};          ///< how long the operations had waited that were due, but never sent
   latencies lateness{};        ///< at a fixed rate: from when an operation could have been sent until it was sent
   double processor_share = 0;  ///< of one CPU, used by the load generator
+  double waiting_share = 0;    ///< of the time, in which the load generator was runnable but had no CPU
   std::string ended_early{};   ///< the reason; empty if the phase is complete
 
   [[nodiscard]] artillery::duration length() const;

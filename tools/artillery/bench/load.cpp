@@ -5,6 +5,7 @@
 #include <csignal>
 #include <cstdio>
 #include <ctime>
+#include <fstream>
 #include <random>
 #include <utility>
 
@@ -18,6 +19,14 @@ std::string draw_prefix() {
   std::array<char, 16> text{};
   std::snprintf(text.data(), text.size(), "bench/%08x/", std::random_device{}());
   return text.data();
+}
+
+/// Returns how long this thread has waited in the kernel's run queue, or 0 if the kernel does not count that.
+artillery::duration run_queue_time() {
+  std::int64_t running = 0;
+  std::int64_t waiting = 0;
+  std::ifstream{"/proc/thread-self/schedstat"} >> running >> waiting;
+  return std::chrono::nanoseconds{waiting};
 }
 
 }  // namespace
@@ -76,6 +85,7 @@ figures load::run(const phase_plan& plan, const observer& observe) {
   awaits_arrival_ = false;
   target_->refresh();
   io_.restart();
+  const artillery::duration waited_before = run_queue_time();
   const std::clock_t processor_before = std::clock();
   began_ = artillery::clock::now();
   current.start();
@@ -83,6 +93,7 @@ figures load::run(const phase_plan& plan, const observer& observe) {
   observe_ = nullptr;
   figures found = current.found();
   found.processor_share = static_cast<double>(std::clock() - processor_before) / CLOCKS_PER_SEC / seconds_in(now());
+  found.waiting_share = seconds_in(run_queue_time() - waited_before) / seconds_in(now());
   return found;
 }
 

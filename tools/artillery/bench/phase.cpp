@@ -104,7 +104,8 @@ void phase::finish(artillery::duration now) {
   has_ended_ = true;
   found_.unsent = schedule_.backlog(now);
   // n arrivals take n intervals, even if the last reply comes sooner. Otherwise throughput would exceed the rate.
-  if (!found_.parts.empty()) found_.parts.back().until = std::max(found_.length(), schedule_.next_due());
+  if (!found_.parts.empty() && found_.ended_early.empty())
+    found_.parts.back().until = std::max(found_.length(), schedule_.next_due());
   context_.driver.finished();
 }
 

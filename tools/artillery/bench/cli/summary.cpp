@@ -135,8 +135,8 @@ std::string caveats_text(const json& summary) {
   if (!summary.at("ended_early").is_null())
     text += "The run ended early. The figures cover the time until the last answer, without operations that failed.\n";
   else if (!is_generator_limit)
-    text += "The load generator was not saturated: it used " + field_text(summary, "load_processor_percent") +
-            " % of a CPU.\n";
+    text += "The load generator used " + field_text(summary, "load_processor_percent") +
+            " % of a CPU, so its own speed was not the limit.\n";
   return text;
 }
 
