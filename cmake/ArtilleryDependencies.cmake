@@ -87,7 +87,7 @@ endif()
 
 if(ARTILLERY_TOOLS)
   artillery_find_library(nghttp2 TARGET nghttp2::nghttp2 PACKAGE nghttp2 PKG_CONFIG libnghttp2 PKG_CONFIG_FIRST)
-  artillery_check_dependency(nghttp2 TITLE libnghttp2 TARGET nghttp2::nghttp2 VERSIONS 1.52 1.52 DEBIAN libnghttp2-dev
+  artillery_check_dependency(nghttp2 TITLE libnghttp2 TARGET nghttp2::nghttp2 VERSIONS 1.52 1.68 DEBIAN libnghttp2-dev
     PROBE "#include <nghttp2/nghttp2.h>\nint main() { return nghttp2_session_mem_send(nullptr, nullptr) != 0; }"
     WITHOUT "the benchmarks' client of etcd is left out")
 endif()

@@ -115,7 +115,7 @@ def redis_port(processes: Processes) -> None:
 
 
 def etcd(processes: Processes) -> None:
-    servers, url = start_etcd(processes, 3, "--election-timeout", 10_000)  # an election would fail the run
+    servers, url = start_etcd(processes, 3, "--election-timeout", 5000)  # an election would fail the run
     for key in FOREIGN_KEYS:
         etcdctl(servers, "put", key, "foreign")
     summary = measures(url, "a quorum of 3 members")
