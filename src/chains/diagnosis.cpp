@@ -110,8 +110,8 @@ std::string explain_founding(const settings& own, const table_rows& table, const
   const auto user = std::ranges::find_if(hosts.all(), [](const auto& each) { return each.second.tag.cluster != 0; });
   if (table.cluster.id == 0 && user != hosts.all().end() && user->first != own.id) {
     return "this node has found no chains in its table of views, and founds none, since " + hosts.name_of(user->first) +
-           " has some. If this lasts, give this node the same authority and prefix (--authority, --authority-prefix), "
-           "and a new directory";
+           " has some. If this lasts, give this node the same authority and prefix (--authority, --authority-prefix; "
+           "in a program: chains::config::table), and a new directory";
   }
   const auto present = std::ranges::count_if(known.hosts, &host_status::is_present);
   const std::size_t needed = nodes_needed(own.count, known.copies);

@@ -1,4 +1,4 @@
-"""A client of the control protocol (docs/reference/command.md), which is the same in all releases."""
+"""A client of the control protocol (docs/reference/control-protocol.md), which is the same in all releases."""
 
 import contextlib
 import json

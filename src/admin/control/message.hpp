@@ -10,7 +10,8 @@
 #include <utility>
 #include <vector>
 
-/// The control protocol between the command and its agent, over a Unix socket. Described in docs/reference/command.md.
+/// The control protocol between the command and its agent, over a Unix socket. Described in
+/// docs/reference/control-protocol.md.
 namespace artillery::admin::control {
 
 /// Increased when an older agent would misunderstand a newer command. A new `op` needs no new version: an older agent

@@ -6,7 +6,7 @@
 
 namespace artillery::admin {
 
-/// Describes a backup, as in docs/reference/command.md.
+/// Describes a backup, as in docs/reference/control-protocol.md.
 [[nodiscard]] nlohmann::json to_json(const artillery::replication::backup_info& backup);
 
 }  // namespace artillery::admin

@@ -4,7 +4,7 @@
 
 #include "artillery/discovery/types.hpp"
 
-/// Services and events of discovery as JSON. docs/reference/command.md lists the members.
+/// Services and events of discovery as JSON. docs/reference/control-protocol.md lists the members.
 namespace artillery::admin {
 
 /// `node` is the node that announced the service; not set if it is unknown.

@@ -8,7 +8,7 @@
 
 #include "admin/served_node.hpp"
 
-/// The state and events of the node, as JSON. docs/reference/command.md lists the members.
+/// The state and events of the node, as JSON. docs/reference/control-protocol.md lists the members.
 namespace artillery::admin {
 
 /// An event and its kind, which a `watch` request can select: "member", "user", "discovery", "chain" or "agent".

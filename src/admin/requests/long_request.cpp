@@ -106,7 +106,9 @@ private:
 
   void fail(std::error_code error, std::string problem) {
     if (error == artillery::errc::too_large && !problem.empty())
-      problem += "; artillery agent sets the limits with --large-value-size-max and --memory-max";
+      problem +=
+          "; artillery agent sets the limits with --large-value-size-max and --memory-max, and a program with "
+          "large_value_size_max and store_bytes_max";
     refuse(error, problem);
   }
 

@@ -217,7 +217,7 @@ private:
       context_->log(
           log_level::warning,
           "the table has values that are no services of this cluster, or too many services; they are ignored. "
-          "If others can write into it, set dht_options::secret.");
+          "If others can write into it, set dht_options::secret (for the command: $ARTILLERY_DHT_SECRET).");
     }
     if (known_->counts().outdated != outdated && outdated_.is_news(true, clock::now())) {
       context_->log(log_level::info,
@@ -370,7 +370,7 @@ private:
     std::string all;
     for (const std::string& node : options_.bootstrap) all += (all.empty() ? "" : ", ") + node;
     context_->log(log_level::warning, "no node of the table answers: " + all +
-                                          " (dht_options::bootstrap). It is tried " +
+                                          " (dht_options::bootstrap, or --provider dht:HOST:PORT). It is tried " +
                                           "again. Check the addresses, and that firewalls pass UDP.");
   }
 

@@ -43,7 +43,7 @@ void problem_log::log_incomplete(const member_map& map, std::size_t bytes_max, t
   if (!incomplete_.is_news(map.owner, now)) return;
   warn("the map of " + map.name + " (" + to_short_string(map.owner) +
        ") is incomplete here: its newest version does not fit into the " + std::to_string(bytes_max) +
-       " bytes for all maps. Raise maps_bytes_max, or erase keys");
+       " bytes for all maps. Raise maps_bytes_max (artillery agent --state-memory-max), or erase keys");
 }
 
 void problem_log::log_silent_seed(const endpoint& at, const std::string& seed, time_point now) {
@@ -58,7 +58,7 @@ void problem_log::log_unconfirmed(std::size_t present) const {
   warn(std::string{"this node has left, but no member has confirmed its last shared state or broadcasts: "} +
        (present == 0 ? "no other member is present. If others need them, check the seeds or discovery"
                      : "the members did not answer in time. If they need them, check the network") +
-       ", and wait until the node is synchronised (wait_synced) before you write");
+       ", and wait until the node is synchronised (async_wait_synced, or artillery join --wait) before you write");
 }
 
 void problem_log::check_seed(const endpoint& at, seed_kind kind, const endpoint& bind) {

@@ -60,10 +60,13 @@ std::string explain_strangers(const chain_lives& lives) {
                            (lives.uses_keys() ? ", which this node does not have" : "");
   }
   if (!lives.uses_keys())
-    return text + ", but this node has no key. If they are to be one cluster, start this node with --key FILE";
+    return text +
+           ", but this node has no key. If they are to be one cluster, start this node with --key FILE (in a program: "
+           "node_config::keys)";
   text += ". Nodes with different keys refuse each other's messages. If they are to be one cluster, ";
   const bool has_company = !lives.others().empty();
-  if (hosts.begin()->first == 0) return text + "start the agent there with --key FILE";
+  if (hosts.begin()->first == 0)
+    return text + "start the agent there with --key FILE (in a program: node_config::keys)";
   return text + (has_company ? "copy the key file of this machine there, and run there: artillery key install FILE"
                              : "copy the file of that key to this machine, and run here: artillery key install FILE");
 }

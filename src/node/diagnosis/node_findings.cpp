@@ -189,7 +189,7 @@ void examine_voter_zones(const examined_node& node, const finding_sink& found) {
                 " of the " + std::to_string(node.chain.voters.size()) + " voters, so its failure would stop " +
                 (node.settings.chains == 0 ? "the chain" : "all chains"),
             "Use three or five voters, and start nodes in at least three zones. The votes then move automatically, "
-            "unless `replace_voters` is off or the last resize has named their nodes to keep");
+            "unless `replace_voters` is off (--no-replace-voters) or the last resize has named their nodes to keep");
 }
 
 void examine_voters(const examined_node& node, const finding_sink& found) {

@@ -26,7 +26,8 @@ void examine_storage(const examined_replica& own, const peer_lookup& peers, cons
   }
   if (!here.memory_remark.empty())
     found.add(finding_code::memory_full, here.memory_remark,
-              "erase objects, or restart this node with more memory or with an engine on disk (--engine rocksdb)");
+              "erase objects, or restart this node with more memory or with an engine on disk (--engine rocksdb; in a "
+              "program: node_config::objects)");
   found.add(finding_code::store_failing, here.store_remark);
   // A node is up only after its own chain's replica has read its data.
   const bool is_loading = own.chain && here.view.epoch == 0 && !here.disk_failed;

@@ -127,7 +127,7 @@ void store_session::store_threw(std::string_view call, std::string_view key, std
 /// Logs that the memory store refuses objects, or accepts them again.
 void store_session::memory_changed(bool is_full, std::uint64_t bytes_max) noexcept {
   try {
-    const std::string most = std::to_string(bytes_max) + " bytes (store_bytes_max)";
+    const std::string most = std::to_string(bytes_max) + " bytes (store_bytes_max; artillery agent --memory-max)";
     if (!is_full) return log_(log_level::warning, "a tenth of the " + most + " is free again");
     log_(log_level::error, "writes are refused: keys and values would need more than the allowed " + most +
                                ". Erase objects, or raise the limit at all replicas");

@@ -167,7 +167,8 @@ void engine_buffer::expect_room(std::string_view key, const bytes& value) const 
   if (held == 0 || held + key.size() + value.size() <= bytes_max_ || !is_data(key)) return;
   const std::optional<bytes> before = fetch(key).value;
   if (before && (value.size() <= before->size() || held + value.size() - before->size() <= bytes_max_)) return;
-  throw store_failure{store_failure::kind::full, "the engine has reached store_bytes_max"};
+  throw store_failure{store_failure::kind::full,
+                      "the engine has reached store_bytes_max (artillery agent --memory-max)"};
 }
 
 void engine_buffer::count_objects() noexcept {

@@ -91,7 +91,7 @@ std::string remedy_for(std::string_view setting) {
 }
 
 std::string cause_and_remedy(const event& abandoned) {
-  const std::string behind = "it fell more than " + std::to_string(abandoned.own) + " bytes behind (backlog_bytes_max)";
+  const std::string behind = "it fell more than " + std::to_string(abandoned.own) + " bytes behind";
   switch (abandoned.cause) {
     case copy_failure::link_lost:
       return "its connection ended, or the chain changed. If this repeats, check that node's log and the network";

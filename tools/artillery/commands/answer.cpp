@@ -52,7 +52,7 @@ void add_answer_command(CLI::App& app, std::optional<command>& chosen) {
   answer->footer(
       R"(Answers each query with PAYLOAD, and prints the query. If several programs answer a query at one agent, the first
 answer counts. The answer is the same for all queries. A program that must read the query first can use the agent's
-socket (docs/reference/command.md: `watch` and `answer`).
+socket (docs/reference/control-protocol.md: `watch` and `answer`).
 
 Examples:
   artillery answer load 0.7

@@ -3,7 +3,7 @@
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 
-/// Texts about members, from the agent's JSON (docs/reference/command.md).
+/// Texts about members, from the agent's JSON (docs/reference/control-protocol.md).
 namespace tool {
 
 /// Whether a member is alive or suspected.
