@@ -143,6 +143,19 @@ TEST_CASE("the results say if the load generator was busy, or had to wait for a 
   CHECK(row_with({.processor_share = 0.9}).generator_limited == true);
   CHECK(row_with({.processor_share = 0.5}).generator_limited == false);
   CHECK_THAT(row_with({.waiting_share = 0.5}).note, Catch::Contains("waited for a CPU"));
+  CHECK_FALSE(row_with({.waiting_share = 0.5}).generator_limited.has_value());
+}
+
+TEST_CASE("a pause of the load generator is not blamed on the system", "[bench]") {
+  simulated_system system;
+  system.stall_from = 4s;
+  system.stall_until = 5s;
+  figures found = system.run({100, 10s});
+  found.longest_pause = 200ms;
+  CHECK(row_with(found).generator_limited == false);
+  found.longest_pause = 1s;
+  CHECK(row_with(found).generator_limited == true);
+  CHECK_THAT(row_with(found).note, Catch::Contains("itself paused"));
 }
 
 TEST_CASE("failed operations end a run, and do not count as throughput", "[bench]") {

@@ -73,7 +73,7 @@ def redis(processes: Processes) -> None:
     used = primary.ask("INFO commandstats")
     check("cmdstat_zadd:" not in used and "cmdstat_wait:" not in used, f"needless commands were sent: {used}")
     measures(primary.url, "asynchronously", redis_wait="none")
-    measures(primary.url, "(in memory only) and 2 replicas (WAIT")
+    measures(primary.url, "(no append-only file) and 2 replicas (WAIT")
     measures(primary.url, "WAIT", **LARGE)
     check("keyspace_misses:0" in primary.ask("INFO stats").split(), "the index had a key without a value")
     check(sorted(primary.ask("KEYS *")) == FOREIGN_KEYS, "the runs have changed the set of keys")

@@ -30,6 +30,7 @@ struct chain_requests {
   replication::consistency level;
   read_place read_at;
   replication::read_options reading;
+  bool retries_reads = read_at != read_place::any;
 };
 
 /// `Native` is the library's client of one chain, or of many.
@@ -84,7 +85,7 @@ private:
   }
 
   [[nodiscard]] bool is_retried(std::error_code error) const {
-    return common_.read_at != read_place::any && error == artillery::errc::timed_out;
+    return common_.retries_reads && error == artillery::errc::timed_out;
   }
 
   void complete(reply_handler& then, std::error_code error, std::size_t records) const {
@@ -126,7 +127,9 @@ public:
                           (replicas == 1 ? "the only replica" : "all " + std::to_string(replicas) + " replicas") +
                           (is_durable ? " after fsync" : " from memory") + ". Reads are " +
                           (level == "strong" ? "linearizable" : level) +
-                          (common_.read_at == read_place::any ? ", at any replica." : ", at the " + place + '.'),
+                          (common_.read_at == read_place::any ? ", at any replica." : ", at the " + place + '.') +
+                          (at_.many ? " Chains: " + std::to_string(at_.many->count) + '.' : "") +
+                          (options_.keys ? " Traffic is encrypted." : ""),
             .replicas = replicas,
             .is_durable = is_durable,
             .epoch = view_.epoch,
@@ -145,6 +148,8 @@ public:
     }
     return true;
   }
+
+  void stop_retries() override { common_.retries_reads = false; }
 
   [[nodiscard]] std::string explain_timeout(artillery::duration timeout) const override {
     return explain_chain_timeout(timeout);

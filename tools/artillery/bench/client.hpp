@@ -75,6 +75,8 @@ public:
   [[nodiscard]] virtual system_description describe() const = 0;
   /// Called every few milliseconds. Returns whether the description has changed.
   virtual bool refresh() { return false; }
+  /// The measurements are over, so reads that time out need not be sent again.
+  virtual void stop_retries() {}
   /// Returns the error text for a request that got no reply in this time.
   [[nodiscard]] virtual std::string explain_timeout(artillery::duration timeout) const {
     return describe().name + " did not complete an operation within " + to_text(timeout) + " (--timeout): see its logs";

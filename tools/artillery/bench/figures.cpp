@@ -40,4 +40,14 @@ bool figures::is_generator_late() const {
   return !parts.empty() && 2 * lateness.quantile(990) > all().quantile(990);
 }
 
+bool figures::has_generator_paused() const {
+  return rate != 0 && !parts.empty() && 100 * longest_pause > length() && 2 * longest_pause > all().quantile(990);
+}
+
+std::optional<bool> figures::is_generator_limit() const {
+  if (is_generator_busy() || is_generator_late() || has_generator_paused()) return true;
+  if (lacks_cpu()) return std::nullopt;
+  return false;
+}
+
 }  // namespace tool::bench

@@ -3,6 +3,7 @@
 #include <array>
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -47,7 +48,8 @@ struct figures {
   latencies lateness{};        ///< at a fixed rate: from when an operation could have been sent until it was sent
   double processor_share = 0;  ///< of one CPU, used by the load generator
   double waiting_share = 0;    ///< of the time, in which the load generator was runnable but had no CPU
-  std::string ended_early{};   ///< the reason; empty if the phase is complete
+  artillery::duration longest_pause{};  ///< of the load generator's event loop
+  std::string ended_early{};            ///< the reason; empty if the phase is complete
 
   [[nodiscard]] artillery::duration length() const;
   [[nodiscard]] std::uint64_t succeeded() const;
@@ -59,7 +61,11 @@ struct figures {
   [[nodiscard]] bool is_generator_busy() const { return processor_share >= 0.8; }
   /// Whether the load generator's own delays explain much of the 99th percentile.
   [[nodiscard]] bool is_generator_late() const;
-  [[nodiscard]] bool is_generator_limit() const { return is_generator_busy() || is_generator_late(); }
+  /// Whether one pause does. `lateness` misses that: most operations that were due during it then wait for a slot.
+  [[nodiscard]] bool has_generator_paused() const;
+  [[nodiscard]] bool lacks_cpu() const { return waiting_share > 0.25; }
+  /// Empty if it competed for a CPU, so that its own share proves nothing.
+  [[nodiscard]] std::optional<bool> is_generator_limit() const;
 };
 
 }  // namespace tool::bench

@@ -61,6 +61,7 @@ figures load::measure(const pace& arrivals, const observer& observe) {
 
 figures load::erase(const observer& observe) {
   is_erasing_ = true;
+  target_->stop_retries();
   return run(bulk_plan(phase_kind::erase, objects_), observe);
 }
 
@@ -113,6 +114,7 @@ void load::await_tick() {
   tick_.async_wait([this](std::error_code error) {
     if (error) return;
     phase& current = phases_.back();
+    current.note_pause(std::min<artillery::duration>(now(), asio::steady_timer::clock_type::now() - tick_.expiry()));
     if (target_->refresh()) current.begin_part();
     current.check_timeout();
     observe_(current.found(), now());
@@ -125,6 +127,7 @@ void load::await_signal() {
   signals_.add(SIGTERM);
   signals_.async_wait([this](std::error_code error, int /*number*/) {
     if (error) return;
+    target_->stop_retries();
     if (!is_erasing_) phases_.back().stop("interrupted");
     signals_.clear();  // the next one ends the process
   });

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -61,6 +62,8 @@ public:
   void check_timeout();
   /// Sends no more operations. The phase ends when those in flight have ended.
   void stop(std::string_view reason);
+  /// A periodic timer of the event loop was this late.
+  void note_pause(artillery::duration delay) noexcept { found_.longest_pause = std::max(found_.longest_pause, delay); }
   /// Counts further operations in a new part, since the description of the system has changed.
   void begin_part() noexcept { needs_part_ = true; }
 

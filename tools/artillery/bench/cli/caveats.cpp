@@ -25,8 +25,12 @@ std::vector<std::string> caveats_of(const figures& found) {
   if (found.is_generator_busy())
     all.push_back("The load generator used " + std::to_string(std::llround(100 * found.processor_share)) +
                   " % of a CPU, so the system may be faster. Run several generators at once.");
-  if (found.waiting_share > 0.25)
-    all.emplace_back("The load generator waited for a CPU for more than a quarter of the time.");
+  if (found.lacks_cpu())
+    all.emplace_back(
+        "The load generator waited for a CPU for more than a quarter of the time, so it may have been a limit.");
+  if (found.has_generator_paused())
+    all.push_back("The load generator itself paused for " + to_milliseconds(found.longest_pause) +
+                  ", which inflates the percentiles.");
   if (found.is_generator_late())
     all.push_back("The load generator itself sent 1 % of the operations " +
                   to_milliseconds(found.lateness.quantile(990)) +

@@ -69,12 +69,13 @@ json part_report(const part& one, std::uint64_t rate) {
 }
 
 json measurement_report(const figures& found) {
-  json report{{"count", found.succeeded()},
-              {"per_second", found.throughput()},
-              {"failed", total_of(found.failed)},
-              {"unsent", found.unsent.count()},
-              {"generator_limited", found.is_generator_limit()},
-              {"notes", caveats_of(found)}};
+  json report{
+      {"count", found.succeeded()},
+      {"per_second", found.throughput()},
+      {"failed", total_of(found.failed)},
+      {"unsent", found.unsent.count()},
+      {"generator_limited", found.is_generator_limit() ? json(found.is_generator_limit() == true) : json(nullptr)},
+      {"notes", caveats_of(found)}};
   if (found.rate != 0) {
     report["rate"] = found.rate;
     report["lateness"] = with_percentiles(json::object(), found.lateness);
@@ -126,15 +127,15 @@ std::string rates_text(const json& measurements) {
 
 std::string caveats_text(const json& summary) {
   std::string text;
-  bool is_generator_limit = false;
+  bool may_be_limit = false;
   for (const json& one : summary.at("measurements")) {
     const std::string subject = one.contains("rate") ? "Rate " + field_text(one, "rate") + ": " : "";
     for (const json& note : one.at("notes")) text += subject + note.get<std::string>() + '\n';
-    is_generator_limit = is_generator_limit || one.at("generator_limited").get<bool>();
+    may_be_limit = may_be_limit || one.at("generator_limited") != json(false);
   }
   if (!summary.at("ended_early").is_null())
     text += "The run ended early. The figures cover the time until the last answer, without operations that failed.\n";
-  else if (!is_generator_limit)
+  else if (!may_be_limit)
     text += "The load generator used " + field_text(summary, "load_processor_percent") +
             " % of a CPU, so its own speed was not the limit.\n";
   return text;

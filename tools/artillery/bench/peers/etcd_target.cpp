@@ -74,10 +74,13 @@ public:
   [[nodiscard]] system_description describe() const override {
     const std::string quorum =
         facts_.members == 1 ? "the only member" : "a quorum of " + std::to_string(facts_.members) + " members";
+    std::string readers = std::to_string(endpoints_.size()) + " members";
+    if (endpoints_.size() == 1) readers = leader_ ? "the leader" : "a follower";
     return {.name = "etcd",
             .version = facts_.version.empty() ? "unknown" : facts_.version,
             .guarantees = "Writes: fsynced by " + quorum + " (unknown whether --unsafe-no-fsync is set). Reads: " +
-                          (reads_ == etcd_reads::linearizable ? "linearizable." : "serializable, so possibly stale."),
+                          (reads_ == etcd_reads::linearizable ? "linearizable" : "serializable, so possibly stale") +
+                          ", at " + readers + '.',
             .replicas = facts_.members,
             .is_durable = true};
   }

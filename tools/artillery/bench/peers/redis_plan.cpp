@@ -82,7 +82,7 @@ redis_plan plan_redis_run(const redis_facts& facts, redis_wait wait, const run_s
   plan.description = {
       .name = is_valkey ? "Valkey" : "Redis",
       .version = version.empty() ? "unknown" : version,
-      .guarantees = redis_guarantees(plan, replicas, has_log ? "appendfsync " + policy : "in memory only"),
+      .guarantees = redis_guarantees(plan, replicas, has_log ? "appendfsync " + policy : "no append-only file"),
       .replicas = replicas + 1,
       .is_durable = always_syncs || plan.awaits_fsync};
   return plan;
