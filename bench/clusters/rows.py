@@ -9,7 +9,11 @@ from harness import run
 
 OURS, BASELINE = "artillery", "baseline"
 RAFT, RAFT_BATCHED, ETCD_PEER, REDIS_PEER = "libraft", "libraft, batched", "etcd", "Redis Cluster"
-PEERS = (RAFT, RAFT_BATCHED, ETCD_PEER, REDIS_PEER)
+# What a reader must know to compare each peer with artillery.
+PEERS = {RAFT: "Takes all calls at its leader, and waits for the fsync of two of three members.",
+         RAFT_BATCHED: "The same as libraft, but submits all waiting entries in one call.",
+         ETCD_PEER: "Needs two of three members. Its leader stands for the head, and a follower for the others.",
+         REDIS_PEER: "WAIT 2 does not promise that the replicas have synced. Reads are not linearizable."}
 
 Target = dict[str, object]
 BySystem = Mapping[str, float | list[float]]  # one figure, or that of each round
@@ -53,7 +57,7 @@ class Table:
         """The targets apply to OURS."""
         for system, rounds in figures.items():
             about: dict[str, object] = {
-                "settings": self._settings, "version": self._run.versions.get(system),
+                "settings": self._settings, "version": self._run.versions.get(system), "guarantees": PEERS.get(system),
                 "targets": targets if system == OURS else (), "is_floor": system not in (OURS, *PEERS)}
             self._run.add(self._title, measure, system, rounds, unit, better,
                           **{name: value for name, value in about.items() if value}, **fields)
