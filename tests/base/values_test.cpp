@@ -90,7 +90,7 @@ TEST_CASE("the checksum is CRC-32C, and the accelerated and portable versions ag
   REQUIRE(detail::crc32c_portable(as_bytes("123456789")) == 0xe3069283);
   REQUIRE(detail::crc32c(bytes_view{}) == 0);
   std::string text;
-  for (int length = 0; length < 100; ++length) {
+  for (int length = 0; length < 1200; ++length) {
     REQUIRE(detail::crc32c(as_bytes(text)) == detail::crc32c_portable(as_bytes(text)));
     text += static_cast<char>(length * 7);
   }

@@ -66,14 +66,16 @@ bool has_instruction() noexcept {
 // The instruction takes up to three cycles, but one can begin in each cycle. So long data is read in three stretches
 // of this size at once. Each is a page, since the processor prefetches only one stream within a page.
 constexpr std::size_t stretch = 4096;
+// Likewise for data that is shorter than three pages, such as most values.
+constexpr std::size_t short_stretch = 128;
 constexpr std::size_t line_size = 64;
 
-/// For each bit of a checksum: what it becomes if a stretch of zeros follows. Checksums are linear, so the shifts for
-/// twice as many zeros follow from applying the shifts to themselves.
-constexpr std::array<std::uint32_t, 32> make_shifts() {
+/// For each bit of a checksum: what it becomes if `length` zeros follow. Checksums are linear, so the shifts for
+/// twice as many zeros follow from applying the shifts to themselves. `length` must be a power of two.
+constexpr std::array<std::uint32_t, 32> make_shifts(std::size_t length) {
   std::array<std::uint32_t, 32> made{};
   for (unsigned bit = 0; bit < made.size(); ++bit) made[bit] = tables[0][(1U << bit) & 0xffU] ^ (1U << bit >> 8U);
-  for (std::size_t zeros = 1; zeros < stretch; zeros *= 2) {
+  for (std::size_t zeros = 1; zeros < length; zeros *= 2) {
     const auto half = made;
     for (std::uint32_t& each : made) {
       const std::uint32_t before = std::exchange(each, 0);
@@ -84,17 +86,21 @@ constexpr std::array<std::uint32_t, 32> make_shifts() {
 }
 
 /// The same for each value of each of its four bytes.
-constexpr auto shifts = [] {
-  const auto of_bits = make_shifts();
-  std::array<std::uint32_t, std::size_t{4} * 256> of_bytes{};
+using shift_table = std::array<std::uint32_t, std::size_t{4} * 256>;
+constexpr shift_table make_shift_table(std::size_t length) {
+  const auto of_bits = make_shifts(length);
+  shift_table of_bytes{};
   for (std::size_t i = 0; i < of_bytes.size(); ++i) {
     for (std::size_t bit = 0; bit < 8; ++bit) of_bytes[i] ^= ((i >> bit) & 1U) != 0 ? of_bits[i / 256 * 8 + bit] : 0;
   }
   return of_bytes;
-}();
+}
+constexpr shift_table long_shifts = make_shift_table(stretch);
+constexpr shift_table short_shifts = make_shift_table(short_stretch);
 
-std::uint64_t shifted(std::uint64_t crc) noexcept {
+std::uint64_t shifted(const shift_table& shifts, std::uint64_t crc) noexcept {
   std::uint32_t sum = 0;
+#pragma GCC unroll 4
   for (std::size_t i = 0; i < 4; ++i) sum ^= shifts[256 * i + ((crc >> (8 * i)) & 0xffU)];
   return sum;
 }
@@ -116,7 +122,18 @@ std::uint64_t shifted(std::uint64_t crc) noexcept {
         third = add_word(third, word_at(data, at + 2 * stretch));
       }
     }
-    crc = shifted(shifted(crc) ^ second) ^ third;
+    crc = shifted(long_shifts, shifted(long_shifts, crc) ^ second) ^ third;
+  }
+  for (; data.size() >= 3 * short_stretch; data = data.subspan(3 * short_stretch)) {
+    std::uint64_t second = 0;
+    std::uint64_t third = 0;
+#pragma GCC unroll 16
+    for (std::size_t at = 0; at < short_stretch; at += 8) {
+      crc = add_word(crc, word_at(data, at));
+      second = add_word(second, word_at(data, at + short_stretch));
+      third = add_word(third, word_at(data, at + 2 * short_stretch));
+    }
+    crc = shifted(short_shifts, shifted(short_shifts, crc) ^ second) ^ third;
   }
   for (; data.size() >= 8; data = data.subspan(8)) crc = add_word(crc, word_at(data, 0));
   auto narrow = static_cast<std::uint32_t>(crc);
