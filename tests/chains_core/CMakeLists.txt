@@ -20,7 +20,7 @@ if(NOT artillery_has_json)
 endif()
 
 # The benchmark `placement` counts, and so its targets hold on any machine.
-artillery_program(placement_targets SOURCES "${PROJECT_SOURCE_DIR}/bench/placement.cpp" ${fleet} LINKS chains results)
+artillery_program(placement_targets SOURCES "${PROJECT_SOURCE_DIR}/bench/placement.cpp" ${fleet} LINKS chains artillery_results)
 target_include_directories(placement_targets PRIVATE "${PROJECT_SOURCE_DIR}/tests")
 artillery_tier(long placement_targets)
 add_test(NAME "1,000 nodes meet the targets for moves and for the load on their table" COMMAND placement_targets --check)
