@@ -33,6 +33,15 @@ class Report(InScratchFolder):
         self.assertIn("etcd no result target at least 1 ops/s: MISSED (incomplete)", text)
         self.assertIn("warning: a is incomplete: interrupted", text)
 
+    def test_a_build_without_optimization_gets_a_warning(self) -> None:
+        self.assertIn("without optimization", self.report(save("a", rounds("artillery", 1), optimization="-O0")))
+
+    def test_the_generator_is_ruled_out_only_if_all_rounds_say_so(self) -> None:
+        known = rounds("etcd", 1, generator_limited=False)
+        for rows, is_ruled_out in [(known + known, True), (known + rounds("etcd", 1), False)]:
+            self.report(save("a", rows), "--html", "page")
+            self.assertEqual("was not the limit" in Path("page").read_text(), is_ruled_out)
+
     def test_files_are_merged_only_on_request(self) -> None:
         files = save("a", rounds("artillery", 10)), save("b", rounds("artillery", 30))
         self.assertIn("artillery (b) 30 ops/s 3.00× artillery (a)", self.report(*files))
@@ -72,7 +81,8 @@ class Report(InScratchFolder):
                                ({"settings": {"x": [[]]}}, "'x'"), ({"targets": [3]}, "'targets'")]:
             save("a", rounds("etcd", 1) + rounds("etcd", 1, **wrong))
             self.assertIn(f"a, row 2: {message}", self.report("a", "--html", "page", code=1))
-        for content, message in [("", "invalid JSON"), ("[" * 9999 + "]" * 9999, "there is no array"),
+        for content, message in [("", "the file is empty"), ("{", "invalid JSON"),
+                                 ("[" * 9999 + "]" * 9999, "there is no array"),
                                  ('{"benchmarks": []}', "there are no rows")]:
             Path("a").write_text(content)
             self.assertIn(f"a: {message}", self.report("a", "--html", "page", code=1))

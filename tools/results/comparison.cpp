@@ -117,6 +117,8 @@ std::vector<std::string> warnings_about(const std::vector<result_file>& files) {
   for (const result_file& file : files) {
     if (!file.content.context.error.empty())
       found.push_back(file.name + " is incomplete: " + file.content.context.error);
+    if (file.content.context.optimization == "-O0")
+      found.push_back(file.name + " comes from a build without optimization: measure a Release build.");
     if (const auto unlike = differences(build_and_machine(files.front()), build_and_machine(file)); !unlike.empty())
       found.push_back(files.front().name + " and " + file.name + " differ in " + unlike + '.');
   }

@@ -123,7 +123,7 @@ markup curve_card(std::vector<comparison> rates, const named_texts& styles) {
       };
       remark("alert", alert_text(one));
       remark("faint", notes_text(one));
-      if (is_generator_limited(one) || !one.facts().generator_limited.has_value()) was_never_limited = false;
+      if (!is_generator_ruled_out(one)) was_never_limited = false;
     }
   }
   if (was_never_limited) remarks += element("li", {{"class", "faint"}}, "The load generator was not the limit.");

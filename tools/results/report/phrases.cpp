@@ -74,12 +74,17 @@ bool is_generator_limited(const series& one) {
                      [](const row* round) { return round->generator_limited.value_or(false); });
 }
 
+bool is_generator_ruled_out(const series& one) {
+  return std::none_of(one.rounds.begin(), one.rounds.end(),
+                      [](const row* round) { return round->generator_limited.value_or(true); });
+}
+
 std::string generator_text(const series& one) {
   double share = -1;
   for (const row* round : one.rounds) share = std::max(share, round->generator_cpu.value_or(-1));
   const std::string used = share < 0 ? "" : " (" + number_text(std::round(share * 100)) + " % CPU)";
   if (is_generator_limited(one)) return "the load generator was the limit" + used;
-  if (one.facts().generator_limited.has_value()) return "the load generator was not the limit" + used;
+  if (is_generator_ruled_out(one)) return "the load generator was not the limit" + used;
   return used.empty() ? "" : "load generator" + used;
 }
 

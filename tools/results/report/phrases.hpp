@@ -29,6 +29,8 @@ void add_once(std::vector<std::string>& parts, const std::string& part);
 [[nodiscard]] std::string failures_text(const series& one);
 /// Whether the load generator was the limit in any round.
 [[nodiscard]] bool is_generator_limited(const series& one);
+/// Whether every round states that it was not.
+[[nodiscard]] bool is_generator_ruled_out(const series& one);
 /// Says whether the load generator was the limit. Empty if the rows do not tell.
 [[nodiscard]] std::string generator_text(const series& one);
 /// The different notes of the rounds.

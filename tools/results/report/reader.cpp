@@ -170,6 +170,7 @@ run_context context_of(const json& object) {
 result_file read_results(std::string_view name, std::string_view text) {
   result_file file{printable(name), {}};
   const std::string expected = "; expected the output of `artillery bench -o json`, or Google Benchmark's JSON";
+  if (text.empty()) throw std::runtime_error{file.name + ": the file is empty; repeat its run, or leave it out"};
   std::string place = file.name;
   try {
     const json all = json::parse(text);  // skips a byte order mark
