@@ -8,7 +8,8 @@ std::string describe_failed_voter(const replication::member& voter, const node_s
                                   const chain_lives& lives) {
   return "the voter " + lives.name_of(voter.id.node) +
          (lives.has_lost_vote(voter) ? " has lost its vote: " : " does not answer: ") +
-         (settings.replace_voters ? "wait for `replace_after`, or " : "") + "run `artillery chain replace OLD NEW`";
+         (settings.replace_voters ? "wait for `replace_after`, or " : "") +
+         "run `artillery chain replace OLD NEW` (a vote moves only while a majority of the voters runs)";
 }
 
 std::string describe_pending(const node_settings& settings, const replication::chain_size& size,
