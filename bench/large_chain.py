@@ -155,8 +155,11 @@ class Trial:
         while max(left := self._above_empty()) > LEFT_MB_MAX and time.monotonic() < ended + 60:
             time.sleep(0.5)
         self._table.add("Time to erase all objects", "s", {OURS: ended - began})
-        self._table.add("Time from the erase until the space is released", "s", {OURS: time.monotonic() - ended})
         self._table.add("View changes during the erase", "", {OURS: len(self._chain.views()) - views})
+        if max(full) <= LEFT_MB_MAX:
+            print(f"the release of space is not measured below {LEFT_MB_MAX} MB: raise --objects", file=sys.stderr)
+            return
+        self._table.add("Time from the erase until the space is released", "s", {OURS: time.monotonic() - ended})
         for kind, before, after in zip(("Memory", "Disk space"), full, left):
             self._table.add(f"{kind} above an empty node's, before the erase", "MB", {OURS: before})
             self._table.add(f"{kind} above an empty node's, after the erase", "MB", {OURS: after}, at_most(LEFT_MB_MAX))

@@ -43,7 +43,8 @@ class Member(NamedTuple):
         return path
 
     def has_segments(self) -> bool:
-        return self.has_disk and self.kind != "bare"
+        """Whether it reuses its log files after a warm-up. libraft does not, and can lose its leader in that burst."""
+        return self.has_disk and self.kind == "log"
 
 
 def builds(given: argparse.Namespace) -> dict[str, Path]:

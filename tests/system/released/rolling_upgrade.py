@@ -124,7 +124,7 @@ def and_back(cluster):
 
 
 def on_disks_and_back(cluster):
-    """The way back in docs/operating/upgrade.md: a release that has disks itself gets a new copy, and keeps its vote."""
+    """The way back in docs/operating/upgrade.md: a release that has disks gets a new copy, and keeps its vote."""
     with cluster.load.running():
         cluster.roll(cluster.new)
         cluster.wait_for_storage("disk")
