@@ -201,7 +201,11 @@ void fill(const place& at, const client_maker& make, std::size_t count) {
     written += completed;
     send(completed);
   });
-  for (send(depth); written < count; at.pause({})) io.run_for(poll_interval);
+  send(depth);
+  while (written < count) {
+    io.run_for(poll_interval);
+    at.pause({});
+  }
 }
 
 }  // namespace peers::storage

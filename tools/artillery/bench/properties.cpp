@@ -39,8 +39,9 @@ char take_escape(std::string_view& text) {
   text.remove_prefix(1);
   if (letter == 'u' && text.size() >= 4) {
     unsigned code = 0;
-    const char* const end = text.data() + 4;
-    if (std::from_chars(text.data(), end, code, 16).ptr != end || code > 0x7f) return letter;
+    const char* const begin = text.data();
+    const char* const end = begin + 4;
+    if (std::from_chars(begin, end, code, 16).ptr != end || code > 0x7f) return letter;
     text.remove_prefix(4);
     return static_cast<char>(code);
   }
