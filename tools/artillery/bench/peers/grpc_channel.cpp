@@ -246,8 +246,9 @@ void grpc_channel::open_stream(std::string_view method, const std::vector<std::s
 namespace tool::bench {
 
 grpc_channel::grpc_channel(asio::io_context&, const server_address&, artillery::duration) {
-  throw failure{exit_code::wrong_use,
-                "this build cannot measure etcd: install libnghttp2 (Debian: libnghttp2-dev), and build again"};
+  throw failure{
+      exit_code::wrong_use,
+      "this build cannot measure etcd: install libnghttp2 (Debian: libnghttp2-dev), and build with ARTILLERY_ETCD=ON"};
 }
 
 grpc_channel::~grpc_channel() = default;
