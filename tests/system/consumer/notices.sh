@@ -7,13 +7,13 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 
 declare -A project=([asio]=Asio [boost]=Boost [cereal]=cereal [CLI]=CLI11 [libtorrent]=libtorrent
   [nlohmann]=nlohmann-json [openssl]=OpenSSL [rocksdb]=RocksDB)
-# The headers of libcurl contain no code.
-without_notice=" artillery artillery.h curl arpa linux net netinet sys "
+# The headers of libcurl and libnghttp2 contain no code.
+without_notice=" artillery artillery.h curl nghttp2 arpa linux net netinet sys "
 
 # Headers of the C library and of the compiler need no notice.
 is_of_system() {
   [[ $1 =~ ^(std[a-z]+|arm_[a-z]+|[a-z]*intrin|cpuid|dirent|dlfcn|fcntl|ifaddrs|malloc|netdb|poll|pthread|pwd|resolv)\.h$ ]] ||
-    [[ $1 =~ ^(sched|signal|spawn|strings?|time|unistd)\.h$ ]]
+    [[ $1 =~ ^(fnmatch|sched|signal|spawn|strings?|time|unistd)\.h$ ]]
 }
 
 status=0
@@ -22,5 +22,5 @@ while read -r header; do
   name=${project[$header]:-$header}
   grep -A 1 -E "^$name(,|$)" "$notices" | grep -q Copyright ||
     { echo "the sources include <$header>: add the copyright and the licence of $name to THIRD-PARTY-NOTICES"; status=1; }
-done < <(grep -rhoP '^#include <\K(\w+(?=/)|\w+\.h(pp)?(?=>))' include src tools/artillery tools/support | sort -u)
+done < <(grep -rhoP '^#include <\K(\w+(?=/)|\w+\.h(pp)?(?=>))' include src tools/artillery tools/results tools/support | sort -u)
 exit "$status"
