@@ -376,6 +376,15 @@ TEST_CASE("a replica is advised as the voter in place of a spare node that has l
   CHECK_THAT(health.find(vote_lost)->remedy, Catch::StartsWith("Let d ("));
 }
 
+TEST_CASE("a replicated log reports no progress before its chain exists", "[health]") {
+  known_node node;
+  node.own = {};
+  node.facts.log.emplace();
+  const health_report health = node.health();
+  REQUIRE(health.find(log_catching_up) != nullptr);
+  CHECK_THAT(health.find(log_catching_up)->cause, Catch::EndsWith("waits for the chain"));
+}
+
 TEST_CASE("a node stops its chains if only a write finds that the table went back", "[health]") {
   chains_host node;
   node.run_for(2s);

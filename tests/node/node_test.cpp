@@ -6,6 +6,7 @@
 #include <asio/cancellation_signal.hpp>
 #include <asio/error.hpp>
 #include <asio/executor_work_guard.hpp>
+#include <asio/ip/udp.hpp>
 #include <asio/use_future.hpp>
 #include <atomic>
 #include <future>
@@ -235,6 +236,16 @@ TEST_CASE("a client switches to the new chain after all nodes of its old chain h
   CHECK(put(all, client, "k", "new").applied);
   CHECK(read(all, c, "k").value->text() == "new");
   CHECK_FALSE(client.ended);
+}
+
+TEST_CASE("a node that waits for others says that its seed is not a member", "[node]") {
+  world all;
+  const asio::ip::udp::socket silent{all.context, {asio::ip::address_v4::loopback(), 0}};
+  auto config = all.config(2);
+  config.seeds = {endpoint::v4(127, 0, 0, 1, silent.local_endpoint().port())};
+  auto& one = all.start(config);
+  REQUIRE(all.until([&] { return one.last<node_started>() != nullptr; }));
+  CHECK_THAT(one.node->status().chain_remark, Catch::Contains("none of this node's seeds is a live member"));
 }
 
 TEST_CASE("reads and writes wait for the chain to form until their timeout, and can be cancelled", "[node]") {

@@ -87,9 +87,11 @@ std::string diagnosis::remark_of(const procedure_results& found, const node_step
   if (state_ == chain_state::formed) return bootstrap.conflict() ? bootstrap.remark() : lost_majority_;
   if (state_ == chain_state::confirming && !bootstrap.founders().empty()) {
     if (const std::string missing = describe_missing_votes(step); !missing.empty())
-      return "founding the chain; waiting for the votes of " + missing;
+      return "bootstrapping the chain; waiting for the votes of " + missing;
   }
   if (bootstrap.waits_for_own_chain()) return explain_missing_voters(step);
+  if (state_ == chain_state::waiting && step.facts.has_seeds && step.lives.others().empty())
+    return bootstrap.remark() + "; none of this node's seeds is a live member: check their addresses";
   if (state_ != chain_state::confirming || !bootstrap.belongs()) return bootstrap.remark();
   if (found.is_returning) return "the chain begins again, empty: its objects were only in memory";
   if (!lost_majority_.empty()) return lost_majority_;

@@ -112,10 +112,12 @@ void examine_own_log(const examined_replica& own, const peer_lookup& peers, cons
   if (still_fail(log->entries_failed_at, own.now))
     found.add(finding_code::log_unavailable, "the entries of this node keep timing out",
               "see the findings of each replica: one may be unable to store or apply them");
-  if (log->state == replication::machine_state::catching_up || log->applies_late)
-    found.add(finding_code::log_catching_up, "the replicated log of this node is catching up: it has applied " +
-                                                 std::to_string(log->applied) + " of " +
-                                                 std::to_string(log->committed) + " known entries");
+  if (log->state != replication::machine_state::catching_up && !log->applies_late) return;
+  if (own.status.view.epoch == 0 && log->committed == 0)
+    return found.add(finding_code::log_catching_up, "the replicated log of this node waits for the chain");
+  found.add(finding_code::log_catching_up, "the replicated log of this node is catching up: it has applied " +
+                                               std::to_string(log->applied) + " of " + std::to_string(log->committed) +
+                                               " known entries");
 }
 
 }  // namespace
