@@ -12,7 +12,7 @@
 #include "artillery/replication/state_machine.hpp"
 
 /// @file
-/// Backups of a directory, and new chains that begin with a backup. docs/reference/node.md explains them.
+/// Backups of a directory, and new chains that begin with a backup. docs/reference/backups.md explains them.
 
 namespace artillery {
 

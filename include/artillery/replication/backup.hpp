@@ -14,7 +14,7 @@
 
 /// @file
 /// Backups of a running chain. artillery/node/backup.hpp has the same for nodes, and restores them.
-/// docs/reference/node.md explains what a backup contains.
+/// docs/reference/backups.md explains what a backup contains.
 
 namespace artillery::replication {
 

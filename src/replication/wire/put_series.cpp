@@ -8,7 +8,7 @@
 namespace artillery::replication {
 namespace {
 
-/// It follows the kinds of `write_plan`.
+/// A resize plan begins with the same byte, but is too short to be a series (docs/internals/wire-format.md).
 constexpr std::uint8_t series_kind = 10;
 
 std::size_t take_series_start(reader& in) noexcept {
