@@ -78,8 +78,8 @@ const char* describe(errc code) noexcept {
       return "the session token covers a write that was lost with its head; read without the token and start a new one";
     case errc::chain_stopped: return "the chain has stopped: a member is unreachable and the view cannot change";
     case errc::genesis_mismatch:
-      return "the voters already hold another first view: the chain was founded with other replicas or voters";
-    case errc::voters_disagree: return "the configured voters are not those that the chain was founded with";
+      return "the voters already hold another first view: the chain was bootstrapped with other replicas or voters";
+    case errc::voters_disagree: return "the configured voters are not those that the chain was bootstrapped with";
     case errc::has_quorum: return "a majority of the voters answers: the chain can heal itself";
     case errc::directory_in_use: return "another process uses the directory";
     case errc::damaged_data: return "a file is damaged; the log says what to do";

@@ -109,13 +109,14 @@ std::string explain_founding(const settings& own, const table_rows& table, const
   if (table.cluster.id == 0 && !hosts.other_data().empty()) return hosts.other_data().explain();
   const auto user = std::ranges::find_if(hosts.all(), [](const auto& each) { return each.second.tag.cluster != 0; });
   if (table.cluster.id == 0 && user != hosts.all().end() && user->first != own.id) {
-    return "this node has found no chains in its table of views, and founds none, since " + hosts.name_of(user->first) +
+    return "this node has found no chains in its table of views, and bootstraps none, since " +
+           hosts.name_of(user->first) +
            " has some. If this lasts, give this node the same authority and prefix (--authority, --authority-prefix; "
            "in a program: chains::config::table), and a new directory";
   }
   const auto present = std::ranges::count_if(known.hosts, &host_status::is_present);
   const std::size_t needed = nodes_needed(own.count, known.copies);
-  if (own.id.is_none() || std::cmp_greater_equal(present, needed)) return "the chains are not founded yet";
+  if (own.id.is_none() || std::cmp_greater_equal(present, needed)) return "the chains are not bootstrapped yet";
   return "waiting for more nodes: " + std::to_string(own.count) + " chains with " + std::to_string(known.copies) +
          " copies need " + std::to_string(needed) + ", and " + std::to_string(present) + " are present";
 }
@@ -369,7 +370,7 @@ status status_of(const settings& own, const table_rows& table, const host_list& 
   found.add(finding_code::stop_unsafe, why_not_to_stop(known, own.replicas_min));
   if (own.hosts_replicas && own.copies != known.copies && table.cluster.resized_at == 0)
     found.about(own.id).add(finding_code::settings_differ,
-                            "the cluster was founded with " + std::to_string(known.copies) +
+                            "the cluster was bootstrapped with " + std::to_string(known.copies) +
                                 " copies, so this node's setting has no effect",
                             "To change the number, run `artillery chain resize N`");
   examine_stalls(table, hosts, known.health.findings);

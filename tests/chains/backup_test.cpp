@@ -74,14 +74,15 @@ TEST_CASE("a backup of two chains, restored at two nodes, founds a cluster of fo
   CHECK(all.put("b", "key0", "later") > newest);
 }
 
-TEST_CASE("a restored node does not join a cluster that was founded without it, and keeps its data") {
+TEST_CASE("a restored node does not join a cluster that was bootstrapped without it, and keeps its data") {
   fleet all{2};
   all.start_all({"a", "b", "c"});
   for (std::size_t i = 0; i < 2; ++i) all.put("a", key_in(i, 2), "saved");
   REQUIRE_FALSE(restore_backups(back_up(all, "a"), all.folder("d")).error);
 
   all.start("d");
-  all.wait_for("d", [](const status& known) { return known.remark.find("founded without it") != std::string::npos; });
+  all.wait_for("d",
+               [](const status& known) { return known.remark.find("bootstrapped without it") != std::string::npos; });
   CHECK(std::filesystem::exists(all.folder("d") + "/chains/0"));
   CHECK(all.read("b", key_in(0, 2)) == "saved");
 }

@@ -33,7 +33,7 @@ TEST_CASE("nodes found no chain beside a member that may hold data", "[node][boo
       all.show_tags(observer, 9, tags);
       all.meet({0, 1});
       CHECK(all[observer].chain().has_value() != holds_data);
-      CHECK(all[observer].remark().starts_with("no new chain is founded") == holds_data);
+      CHECK(all[observer].remark().starts_with("no new chain is bootstrapped") == holds_data);
     }
   }
 }

@@ -248,9 +248,10 @@ std::optional<nlohmann::json> refusal_with_table(const std::string& change, cons
   }
   // A node that has restarted without a majority has no view of its root.
   if (node.chain() || change == "force") return std::nullopt;
-  return control::error_reply("not_serving",
-                              "this command changes the root, and this agent has none: the views are in etcd, or the "
-                              "root is not founded yet. To move the replicas of a node, use `artillery drain NODE`");
+  return control::error_reply(
+      "not_serving",
+      "this command changes the root, and this agent has none: the views are in etcd, or the "
+      "root is not bootstrapped yet. To move the replicas of a node, use `artillery drain NODE`");
 }
 
 void handle_chain(served_node& node, const control::message& request, const reply_handler& done) {

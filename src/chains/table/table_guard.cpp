@@ -182,10 +182,10 @@ std::string table_guard::find_other_table(request_id request, const cluster_row&
            std::to_string(at.settings.count) + nothing_erased + "Restart it with the cluster's number";
   }
   if (backup_ != 0 && found.backup != backup_) {
-    return std::string{"this node was restored from a backup, but the cluster was founded "} +
+    return std::string{"this node was restored from a backup, but the cluster was bootstrapped "} +
            (found.backup == 0 ? "without it" : "with another one") + nothing_erased +
-           "To use this backup, found a new cluster, and start its restored nodes first. To join this cluster, start "
-           "with an empty directory";
+           "To use this backup, bootstrap a new cluster, and start its restored nodes first. To join this cluster, "
+           "start with an empty directory";
   }
   if (found.source != source)
     return lost_table("the table of views was restored or copied to another etcd cluster, so it may lack changes");

@@ -69,14 +69,14 @@ std::string note_on_root(const node_settings& settings) {
 // --- founding, and waiting for a chain ---
 
 std::string explain_waiting_nodes(const std::string& names, bool is_one) {
-  return "no new chain is founded, since " + names + (is_one ? " waits" : " wait") +
+  return "no new chain is bootstrapped, since " + names + (is_one ? " waits" : " wait") +
          " for an earlier one: start the other nodes of that chain, with their directories. If they are lost, see the "
          "status at " +
          (is_one ? "that node" : "these nodes");
 }
 
 std::string explain_data_holders(const std::string& holders) {
-  return "no new chain is founded, since it would lack the data of " + holders +
+  return "no new chain is bootstrapped, since it would lack the data of " + holders +
          ". To use that data, give this node a new directory and the same settings. Of several nodes with `expect` 1, "
          "keep one, and run `artillery chain resize N` there. To move the data to the settings of this node, " +
          std::string{move_data_advice} +
@@ -84,7 +84,7 @@ std::string explain_data_holders(const std::string& holders) {
 }
 
 std::string explain_lone_holder(const std::string& holder, const std::string& name, std::size_t expect) {
-  return "no new chain is founded, since it would lack the data of " + holder +
+  return "no new chain is bootstrapped, since it would lack the data of " + holder +
          ". To replicate that data here, run `artillery chain resize " + std::to_string(expect) + "` at " + name +
          " (in a program: node::async_resize; it needs release 0.4). To use the data without a copy, set `expect` 0. "
          "If nobody needs the data, stop that node, and then restart the waiting ones";

@@ -25,9 +25,9 @@ inline constexpr std::string_view rebuild_advice =
 // --- founding, and waiting for a chain ---
 
 inline constexpr std::string_view earlier_vote_advice =
-    "the chain cannot be founded: the directory of one of its nodes holds a vote for an earlier chain (the log names "
-    "the node); start the other nodes of the earlier chain. Only if nobody needs its data, stop these nodes and start "
-    "them again with empty directories (and empty state machines, if any)";
+    "the chain cannot be bootstrapped: the directory of one of its nodes holds a vote for an earlier chain (the log "
+    "names the node); start the other nodes of the earlier chain. Only if nobody needs its data, stop these nodes and "
+    "start them again with empty directories (and empty state machines, if any)";
 /// `names`: of the nodes that wait for the chain of their directories.
 [[nodiscard]] std::string explain_waiting_nodes(const std::string& names, bool is_one);
 /// For a node whose directory belongs to another chain than that of the nodes `names`.

@@ -112,9 +112,10 @@ void node_impl::come_up(std::optional<discovery::event> first_discovery) {
   if (modules_.directory && !facts.is_private) facts.stored_size = modules_.directory->stored_size();
   const endpoint membership_at = modules_.cluster->local_endpoint();
   if (joined.genesis == unreadable_genesis)
-    modules_.log(log_level::warning, "directory " + modules_.directory->path() +
-                                         ": the file 'register/joined' cannot be read. This node founds no chain. It "
-                                         "writes the file again when it has found its chain");
+    modules_.log(log_level::warning,
+                 "directory " + modules_.directory->path() +
+                     ": the file 'register/joined' cannot be read. This node bootstraps no chain. It "
+                     "writes the file again when it has found its chain");
   core_.emplace(settings_of(config), std::move(first_tags_), joined, facts, random{entropy()});
   {
     const std::lock_guard lock{mutex_};

@@ -158,7 +158,7 @@ void chain_bootstrap::decide(time_point now) {
   else if (found_ != 0)
     remark_ = "found a chain; waiting for one of its replicas to answer";
   else if (!founders_.empty())
-    remark_ = "founding the chain; waiting for the votes of all its nodes";
+    remark_ = "bootstrapping the chain; waiting for the votes of all its nodes";
   else if (!confirmed_.empty())
     remark_ = missing_confirmations();
   else if (config_.earlier)

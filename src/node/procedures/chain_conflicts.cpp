@@ -65,10 +65,10 @@ std::optional<chain_conflict> find_conflict_of_lists(const replica_table& table,
   std::string explanation =
       why == chain_conflict::reason::contradiction
           ? begin +
-                "contradictory lists of replicas, so no chain can be founded with any of these lists; stop all of "
+                "contradictory lists of replicas, so no chain can be bootstrapped with any of these lists; stop all of "
                 "these nodes and start them again"
           : begin + "a list of replicas, but " + (lost.empty() ? "another node" : table.names_of(lost)) +
-                " of that list left, failed or was restarted before the chain was founded; if only its network is "
+                " of that list left, failed or was restarted before the chain was bootstrapped; if only its network is "
                 "broken, repair that, otherwise stop all of these nodes and start them again";
   return chain_conflict{why, std::move(nodes), std::move(explanation)};
 }
@@ -79,7 +79,7 @@ std::optional<chain_conflict> find_conflict_of_backups(const replica_table& tabl
   if (own.is_unused_backup && !all.empty()) {
     std::vector<node_id> nodes = table.present_nodes([](const node_run& one) { return one.genesis != 0; });
     std::string explanation =
-        "this node was restored from a backup to found a new chain, but the cluster already has one, of " +
+        "this node was restored from a backup to bootstrap a new chain, but the cluster already has one, of " +
         table.names_of(nodes) +
         "; this node takes no part in it. To use the backup, stop the nodes of the other chain, and start them again "
         "with empty directories (and empty state machines, if any), or give the new chain another cluster name. To use "
@@ -92,8 +92,8 @@ std::optional<chain_conflict> find_conflict_of_backups(const replica_table& tabl
   for (const node_run* one : table.restored_nodes()) nodes.push_back(one->who.id.node);
   std::string explanation =
       "the nodes " + table.names_of(nodes) +
-      " were restored from different backups, so no chain is founded; keep the node with the "
-      "backup that you need, and start the others again with empty directories (and empty state machines, if any)";
+      " were restored from different backups, so no chain is bootstrapped; keep the node with the backup that you "
+      "need, and start the others again with empty directories (and empty state machines, if any)";
   return chain_conflict{why, std::move(nodes), std::move(explanation)};
 }
 
@@ -122,11 +122,10 @@ std::optional<chain_conflict> find_chain_conflict(const replica_table& table, co
     if (genesis == own.chain) explanation += " (used here)";
   }
   explanation +=
-      ", and each has data of its own: either their nodes could not reach each other when the chains were founded, or "
-      "each began as a lone node, or "
-      "one chain was forced as a replacement of the other, and nodes of the old one still run; keep the chain whose "
-      "data you need, stop the nodes of the other one, and start them again with no directory or an empty one. "
-      "To keep their data, first run `artillery backup FILE --dir DIRECTORY`";
+      ", and each has data of its own: either their nodes could not reach each other when the chains were "
+      "bootstrapped, or each began as a lone node, or one chain was forced as a replacement of the other, and nodes of "
+      "the old one still run; keep the chain whose data you need, stop the nodes of the other one, and start them "
+      "again with no directory or an empty one. To keep their data, first run `artillery backup FILE --dir DIRECTORY`";
   return chain_conflict{chain_conflict::reason::two_chains,
                         table.present_nodes([](const node_run& one) { return one.genesis != 0; }),
                         std::move(explanation)};

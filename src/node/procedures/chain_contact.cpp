@@ -175,7 +175,7 @@ void chain_contact::begin_serving(node_step& step) {
   client_->reported_epoch = chain.epoch;
   step.act(action::serve_calls{client_->uses_own_replica});
   if (step.settings.has_replica() && chain.leases != step.settings.leases)
-    step.log(log_level::warning, std::string{"the chain was founded "} +
+    step.log(log_level::warning, std::string{"the chain was bootstrapped "} +
                                      (chain.leases == replication::lease_mode::none ? "without" : "with") +
                                      " leases, and stays so: the setting `leases` of this node has no effect");
   step.out.events.emplace_back(chain_formed{chain, role});

@@ -144,7 +144,7 @@ void formation::end_founding(std::error_code error, node_step& step) {
     conflict_ = chain_conflict{chain_conflict::reason::other_genesis, {}, std::string{earlier_vote_advice}};
     for (const founder& each : bootstrap_.founders()) conflict_->nodes.push_back(each.replica.id.node);
   } else if (error) {
-    step.log(log_level::error, "the chain was not founded: " + error.message());
+    step.log(log_level::error, "the chain was not bootstrapped: " + error.message());
   }
 }
 

@@ -164,7 +164,7 @@ void quorum_core::handle(const founding& result, time_point /*now*/, sink& out) 
   founding_.reset();
   switch (result.what) {
     case founding::outcome::founded:
-      out.deliver(quorum_notice{log_level::info, "the chain is founded"});
+      out.deliver(quorum_notice{log_level::info, "the chain is bootstrapped"});
       return out.deliver(founding_ended{{}, result.first});
     case founding::outcome::unfit: return out.deliver(founding_ended{errc::invalid_argument, {}});
     case founding::outcome::other_genesis:

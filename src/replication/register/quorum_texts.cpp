@@ -10,10 +10,10 @@ std::string explanation_of(const voter_alarm& alarm) {
   switch (alarm.what) {
     case voter_alarm::kind::other_genesis:
       return voter +
-             " holds another first view: this chain was founded twice, with different lists of replicas or voters. Its "
-             "vote is not counted, and nothing was changed. If a replica of either chain serves, keep all directories, "
-             "and configure the other nodes like those of that chain. Only if none serves, stop all nodes, remove the "
-             "directories of all voters, and found the chain again with one list";
+             " holds another first view: this chain was bootstrapped twice, with different lists of replicas or "
+             "voters. Its vote is not counted, and nothing was changed. If a replica of either chain serves, keep all "
+             "directories, and configure the other nodes like those of that chain. Only if none serves, stop all "
+             "nodes, remove the directories of all voters, and bootstrap the chain again with one list";
     case voter_alarm::kind::lost:
       return voter +
              " is not the one that the chain lists: its directory was lost or replaced, and its vote with it. The "
@@ -22,9 +22,8 @@ std::string explanation_of(const voter_alarm& alarm) {
              "another voter is lost (artillery chain replace, or async_change_voter)";
     case voter_alarm::kind::voters_disagree:
       return voter +
-             " was founded with other voters than are configured here, so its vote is not counted. Nothing was "
-             "changed. Correct the list here, or start that voter "
-             "with its own directory";
+             " was bootstrapped with other voters than are configured here, so its vote is not counted. Nothing was "
+             "changed. Correct the list here, or start that voter with its own directory";
     case voter_alarm::kind::wrong_node:
       return voter + " answers as node " + to_string(alarm.voter.node) +
              ", so its vote is not counted. Either two nodes have the same id, or the list of voters has a wrong "
@@ -38,8 +37,8 @@ std::string explanation_of(const voter_alarm& alarm) {
     case voter_alarm::kind::half_founded:
       return voter +
              " never accepted the first view of this chain, and cannot accept it any more: it holds another one, or "
-             "lost its directory. The founding was never completed, so no replica has served this chain. Stop all of "
-             "its nodes, remove the directories of all its voters, and found it again";
+             "lost its directory. The bootstrap was never completed, so no replica has served this chain. Stop all of "
+             "its nodes, remove the directories of all its voters, and bootstrap it again";
   }
   return voter;
 }
@@ -64,10 +63,10 @@ quorum_alarm alarm_of(const voter_alarm& alarm) {
 
 std::string text_of_other_founding(std::uint64_t chain) {
   return "chain " + std::to_string(chain) +
-         " was founded with another first view than the one given here; nothing was changed. Two lists of "
-         "replicas, or two groups of nodes that started separately, use the same chain number: give this node the "
-         "list of the existing chain, or another chain number. Only if no replica of this chain serves anywhere, "
-         "stop all of its nodes, remove the directories of all its voters, and found it again";
+         " was bootstrapped with another first view than the one given here; nothing was changed. Two lists of "
+         "replicas, or two groups of nodes that started separately, use the same chain number: give this node the list "
+         "of the existing chain, or another chain number. Only if no replica of this chain serves anywhere, stop all "
+         "of its nodes, remove the directories of all its voters, and bootstrap it again";
 }
 
 }  // namespace artillery::replication

@@ -165,8 +165,8 @@ std::string describe(voter_fault fault, std::string_view path) {
              "node's id";
     case voter_fault::voters_disagree:
       return file +
-             " was founded with other voters than the configuration names; nothing was changed. Correct the list of "
-             "voters in the configuration";
+             " was bootstrapped with other voters than the configuration names; nothing was changed. Correct the list "
+             "of voters in the configuration";
   }
   return file;
 }

@@ -67,7 +67,7 @@ TEST_CASE("the last voter can replace a lost register by a new one, and never vo
   all.voters.restart(0);
   const auto asked = all.voters.begin_read(0);
   CHECK(all.voters.until([&] {
-    return all.voters.errors().find("was founded with other voters than are configured here") != std::string::npos;
+    return all.voters.errors().find("was bootstrapped with other voters than are configured here") != std::string::npos;
   }));
   CHECK_FALSE(asked.done());
   all.voters.restart(1);

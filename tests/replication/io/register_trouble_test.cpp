@@ -62,7 +62,7 @@ TEST_CASE("a voter does not start with an invalid state file, and leaves the fil
     CHECK(ended.error() == errc::foreign_data);
     CHECK(at.voters.errors().find("belongs to another node") != std::string::npos);
   }
-  SECTION("founded with other voters") {
+  SECTION("bootstrapped with other voters") {
     quorum_config config = at.voters.config_of(2);
     config.voters[0].node = {7, 7};
     at.is_refused(config, errc::voters_disagree, "other voters");
@@ -131,7 +131,7 @@ TEST_CASE("founding a chain again with a different first view is rejected and lo
   const auto founded = voters.found(0, loopback_register::first({0, 1, 2}));
   REQUIRE_FALSE(founded.error());
   CHECK(voters.found(1, loopback_register::first({1, 0})).error() == errc::other_genesis);
-  CHECK(voters.errors().find("founded with another first view") != std::string::npos);
+  CHECK(voters.errors().find("bootstrapped with another first view") != std::string::npos);
   CHECK(voters.read(1).result().now.view == founded.result());
 }
 

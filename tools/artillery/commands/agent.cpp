@@ -278,7 +278,7 @@ void add_behaviour(CLI::App& app, agent_options& options, bool& preset_given) {
                "Keep the objects in memory only; with --dir, they are also on this machine's disk");
   app.add_flag_callback(
       "--no-leases", [&options] { options.uses_leases = false; },
-      "Found the chain without leases, the same at all its agents, for virtual machines that may be paused. Each "
+      "Bootstrap the chain without leases, the same at all its agents, for virtual machines that may be paused. Each "
       "strong read then asks the voters");
   add_parsed_option(
       app, "--beat-min", options.beat_min, duration_between(std::chrono::milliseconds{1}, std::chrono::hours{1}),

@@ -100,7 +100,7 @@ void back_up_into_folder(control::client& agent, const json& listed, const backu
     if (!options.all_chains && !chains[i].value(options.only_tails ? "is_tail" : "is_here", false)) {
       const std::string tail = output::field_text(chains[i], "tail");
       result["elsewhere"].push_back({{"chain", i}, {"tail", chains[i].value("tail", json{})}});
-      lines.add(name, tail.empty() ? "not written: it is not founded"
+      lines.add(name, tail.empty() ? "not written: it is not bootstrapped"
                                    : "not written here; its tail is " + output::printable(tail));
       continue;
     }

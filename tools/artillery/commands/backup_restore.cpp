@@ -167,11 +167,11 @@ Examples:
 
 void add_restore_command(CLI::App& app, std::optional<command>& chosen) {
   auto options = std::make_shared<restore_options>();
-  CLI::App* restore = app.add_subcommand("restore", "Found a new chain with a backup, or check a backup");
+  CLI::App* restore = app.add_subcommand("restore", "Bootstrap a new chain with a backup, or check a backup");
   restore->footer(
-      R"(Prepares the directory of one agent, which then founds a new chain with the data of the backup. Restore at one
-machine only: the other agents start with empty directories, and copy the data. No agent may run in the directory, and
-the old chain may not run in the same cluster.
+      R"(Prepares the directory of one agent, which then bootstraps a new chain with the data of the backup. Restore
+on one host only: the other agents start with empty directories, and copy the data. No agent may run in the directory,
+and the old chain may not run in the same cluster.
 
 For many chains, FILE is the folder with all their files. --chains divides them into more. With --part, several
 machines each restore a share; one takes at most 16 chains. Start the restored agents first. If only one chain is

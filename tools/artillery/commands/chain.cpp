@@ -130,7 +130,7 @@ std::string chain_text(const json& status, const json& members) {
 }
 
 constexpr const char* force_warning =
-    R"(warning: --force founds a new chain in place of one whose majority of voters cannot come back.
+    R"(warning: --force bootstraps a new chain in place of one whose majority of voters cannot come back.
 
 The new chain begins with the data that this agent holds, and nothing else. What may be lost:
 - Acknowledged writes that this agent does not hold. An agent that was a replica until the end holds all of them.
@@ -405,7 +405,7 @@ Examples:
   artillery chain restart           for a chain that lost all complete copies of its data: show what is lost;
                                     with --yes begin the chain again at this agent
   artillery chain repair --force    for a chain that lost the majority of its voters for good: show what may be lost;
-                                    with --yes found a new chain of this agent alone)";
+                                    with --yes bootstrap a new chain of this agent alone)";
 
 struct change {
   const char* name;
@@ -434,10 +434,10 @@ void add_keys_flag(CLI::App& app, chain_options& options) {
 }
 
 void add_force_options(CLI::App& repair, chain_options& options) {
-  CLI::Option* force = repair.add_flag(
-      "--force", options.force,
-      "For a chain that lost the majority of its voters for good: found a new chain of this agent alone, with the data "
-      "that it holds. Without --yes only shows what may be lost, and ends with 8");
+  CLI::Option* force =
+      repair.add_flag("--force", options.force,
+                      "For a chain that lost the majority of its voters for good: bootstrap a new chain of this agent "
+                      "alone, with the data that it holds. Without --yes only shows what may be lost, and ends with 8");
   repair.add_flag("--yes", options.confirmed, "Confirm --force, after reading its warning")->needs(force);
   add_keys_flag(repair, options);
 }

@@ -159,7 +159,7 @@ void quorum_board::visit(const metric_sink& visit) const {
   visit(counter("quorum.voter.renewals", voted.renewals, "Leases that this voter renewed"));
   visit(counter("quorum.voter.renewals_refused", voted.renewals_refused, "Leases that this voter did not renew"));
   visit(counter("quorum.voter.reports", voted.reports, "Reports of replicas that this voter received"));
-  visit(counter("quorum.voter.strangers", voted.strangers, "Questions for another voter or of another founding"));
+  visit(counter("quorum.voter.strangers", voted.strangers, "Questions for another voter or of another bootstrap"));
   visit(counter("quorum.voter.other_chain", voted.other_chain, "Questions about another chain"));
   visit(counter("quorum.voter.overflows", voted.overflows, "Questions dropped because too many waited for the disk"));
   visit(counter("quorum.voter.malformed", voted.malformed, "Questions that were invalid"));
