@@ -1,8 +1,8 @@
 #include "node/procedures/voter_keeper.hpp"
 
 #include <algorithm>
-#include <catch2/catch.hpp>
 
+#include "catch.hpp"
 #include "node/chain_tags.hpp"
 #include "node/procedures/replace_procedure.hpp"
 

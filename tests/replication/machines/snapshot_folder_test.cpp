@@ -222,7 +222,7 @@ TEST_CASE("a missing, changed or added file is named, and no machine gets it", "
   if (fault == "checksum") node.folder.damage(name, 7);
   if (fault == "size") node.folder.append(name, as_bytes("more"));
   if (fault == "added") node.folder.append(name + "2", {});
-  const auto names_it = Catch::Matches(".*files/a/b/table.*" + fault + ".*");
+  const auto names_it = Catch::Matchers::Matches(".*files/a/b/table.*" + fault + ".*");
   CHECK(node.load().error == errc::damaged_data);
   CHECK_THAT(node.load().problem, names_it);
   CHECK(node.machine.applied == 0);
