@@ -4,10 +4,12 @@
 #include <chrono>
 #include <functional>
 #include <map>
+#include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 
 #include "bench/cli/result_rows.hpp"
+#include "bench/cli/summary.hpp"
 #include "bench/cli/ycsb_summary.hpp"
 #include "catch.hpp"
 
@@ -156,6 +158,25 @@ TEST_CASE("a pause of the load generator is not blamed on the system", "[bench]"
   found.longest_pause = 1s;
   CHECK(row_with(found).generator_limited == true);
   CHECK_THAT(row_with(found).note, Catch::Contains("itself paused"));
+}
+
+TEST_CASE("a long pause of the load generator is reported in a closed loop, too", "[bench]") {
+  figures found = simulated_system{}.run({0, 2s});
+  found.longest_pause = 150ms;
+  CHECK(row_with(found).generator_limited == false);
+  found.longest_pause = 1s;
+  CHECK(row_with(found).generator_limited == true);
+  CHECK_THAT(row_with(found).note, Catch::Contains("lowers the throughput"));
+}
+
+TEST_CASE("the results state the weakest guarantees that held during the measurement", "[bench]") {
+  figures found = simulated_system{}.run({100, 1s});
+  found.parts.at(0).system.replicas = 3;
+  found.parts.resize(3, part{found.parts.at(0)});
+  found.parts[1].system.replicas = 2;
+  found.parts[1].system.guarantees = "two replicas";
+  CHECK(row_with(found).guarantees == "two replicas");
+  CHECK_THAT(summary_text(summary_of({}, outcome_with(found))), Catch::Contains("two replicas"));
 }
 
 TEST_CASE("failed operations end a run, and do not count as throughput", "[bench]") {

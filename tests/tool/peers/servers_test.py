@@ -76,6 +76,9 @@ def redis(processes: Processes) -> None:
     measures(primary.url, "(no append-only file) and 2 replicas (WAIT")
     measures(primary.url, "WAIT", **LARGE)
     check("keyspace_misses:0" in primary.ask("INFO stats").split(), "the index had a key without a value")
+    primary.ask("CONFIG SET appendfsync always no-appendfsync-on-rewrite yes appendonly yes")
+    summary = measures(primary.url, "always, except during rewrites", operations=10)
+    check(not summary["parts"][0]["durable"], "a server that skips fsync is reported as durable")
     check(sorted(primary.ask("KEYS *")) == FOREIGN_KEYS, "the runs have changed the set of keys")
 
 
@@ -122,7 +125,7 @@ def etcd(processes: Processes) -> None:
     check(summary["system"]["version"] == servers.leader().status()["version"], "the version is not the server's")
     follower = next(member for member in servers.members if not member.is_leader())
     measures(follower.url.replace("http", "etcd"), "serializable", consistency="eventual")
-    measures(url, "linearizable", **LARGE)
+    measures(url, "linearizable, at 2 members", clients=2, **LARGE)
     check(etcdctl(servers, "get", "", "--from-key", "--keys-only").split() == FOREIGN_KEYS,
           "the runs have changed the set of keys")
 

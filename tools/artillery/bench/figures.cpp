@@ -1,6 +1,7 @@
 #include "bench/figures.hpp"
 
 #include <numeric>
+#include <utility>
 
 namespace tool::bench {
 
@@ -41,13 +42,26 @@ bool figures::is_generator_late() const {
 }
 
 bool figures::has_generator_paused() const {
-  return rate != 0 && !parts.empty() && 100 * longest_pause > length() && 2 * longest_pause > all().quantile(990);
+  if (parts.empty()) return false;
+  if (rate == 0) return longest_pause > std::chrono::milliseconds{100} && 10 * longest_pause > length();
+  return 100 * longest_pause > length() && 2 * longest_pause > all().quantile(990);
 }
 
 std::optional<bool> figures::is_generator_limit() const {
   if (is_generator_busy() || is_generator_late() || has_generator_paused()) return true;
   if (lacks_cpu()) return std::nullopt;
   return false;
+}
+
+system_description weakest_system(std::span<const figures> measurements, const system_description& otherwise) {
+  const auto strength = [](const system_description& of) { return std::pair{of.is_durable, of.replicas}; };
+  const system_description* weakest = nullptr;
+  for (const figures& found : measurements) {
+    for (const part& one : found.parts) {
+      if (weakest == nullptr || strength(one.system) < strength(*weakest)) weakest = &one.system;
+    }
+  }
+  return weakest == nullptr ? otherwise : *weakest;
 }
 
 }  // namespace tool::bench

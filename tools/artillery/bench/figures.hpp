@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -62,10 +63,15 @@ struct figures {
   /// Whether the load generator's own delays explain much of the 99th percentile.
   [[nodiscard]] bool is_generator_late() const;
   /// Whether one pause does. `lateness` misses that: most operations that were due during it then wait for a slot.
+  /// In a closed loop: whether one pause took a large share of the time.
   [[nodiscard]] bool has_generator_paused() const;
   [[nodiscard]] bool lacks_cpu() const { return waiting_share > 0.25; }
   /// Empty if it competed for a CPU, so that its own share proves nothing.
   [[nodiscard]] std::optional<bool> is_generator_limit() const;
 };
+
+/// Returns the configuration with the weakest guarantees in these measurements, or `otherwise` if they have no parts.
+[[nodiscard]] system_description weakest_system(std::span<const figures> measurements,
+                                                const system_description& otherwise);
 
 }  // namespace tool::bench

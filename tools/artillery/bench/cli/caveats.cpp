@@ -30,7 +30,7 @@ std::vector<std::string> caveats_of(const figures& found) {
         "The load generator waited for a CPU for more than a quarter of the time, so it may have been a limit.");
   if (found.has_generator_paused())
     all.push_back("The load generator itself paused for " + to_milliseconds(found.longest_pause) +
-                  ", which inflates the percentiles.");
+                  (found.rate == 0 ? ", which lowers the throughput." : ", which inflates the percentiles."));
   if (found.is_generator_late())
     all.push_back("The load generator itself sent 1 % of the operations " +
                   to_milliseconds(found.lateness.quantile(990)) +

@@ -52,7 +52,7 @@ results::run result_rows(const bench_options& wanted, const run_outcome& outcome
   run.context.optimization = own_optimization;
   run.context.error = outcome.ended_early;
   for (const figures& each : outcome.measurements)
-    run.add(row_of(wanted, each.parts.empty() ? outcome.system : each.parts.back().system, each));
+    run.add(row_of(wanted, weakest_system({&each, 1}, outcome.system), each));
   return run;
 }
 

@@ -154,7 +154,7 @@ json summary_of(const bench_options& wanted, const run_outcome& outcome) {
     absent += total_of(found.absent);
     processor_share = std::max(processor_share, found.processor_share);
   }
-  const system_description& system = outcome.system;
+  const system_description system = weakest_system(outcome.measurements, outcome.system);
   json summary{{"options", options_report(wanted)},
                {"command", repeating_command(wanted)},
                {"encrypted", !wanted.key_file.empty()},

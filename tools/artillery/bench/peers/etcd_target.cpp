@@ -1,5 +1,6 @@
 #include "bench/peers/etcd_target.hpp"
 
+#include <algorithm>
 #include <asio/io_context.hpp>
 #include <optional>
 #include <utility>
@@ -74,8 +75,9 @@ public:
   [[nodiscard]] system_description describe() const override {
     const std::string quorum =
         facts_.members == 1 ? "the only member" : "a quorum of " + std::to_string(facts_.members) + " members";
-    std::string readers = std::to_string(endpoints_.size()) + " members";
-    if (endpoints_.size() == 1) readers = leader_ ? "the leader" : "a follower";
+    const std::size_t used = std::min(clients_, endpoints_.size());
+    std::string readers = std::to_string(used) + " members";
+    if (used <= 1) readers = leader_ == 0U ? "the leader" : "a follower";
     return {.name = "etcd",
             .version = facts_.version.empty() ? "unknown" : facts_.version,
             .guarantees = "Writes: fsynced by " + quorum + " (unknown whether --unsafe-no-fsync is set). Reads: " +

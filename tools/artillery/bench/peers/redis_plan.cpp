@@ -62,7 +62,7 @@ redis_plan plan_redis_run(const redis_facts& facts, redis_wait wait, const run_s
   if (!info_field(facts, "artillery_version").empty()) return plan_for_artillery(facts, wait, scope, replicas + 1);
   require_single_primary(facts);
   const bool has_log = info_field(facts, "aof_enabled") == "1";
-  const bool always_syncs = has_log && facts.appendfsync == "always";
+  const bool always_syncs = has_log && facts.appendfsync == "always" && !facts.skips_fsync_in_rewrites;
   if (wait == redis_wait::fsync && !(facts.has_waitaof && has_log && facts.appendfsync != "no"))
     throw failure{exit_code::failed,
                   "--redis-wait fsync: needs WAITAOF (Valkey, or Redis 7.2), `appendonly yes`, and an appendfsync "
@@ -76,7 +76,8 @@ redis_plan plan_redis_run(const redis_facts& facts, redis_wait wait, const run_s
   // With `appendfsync everysec`, WAITAOF would measure the server's timer.
   plan.awaits_fsync = wait == redis_wait::fsync ||
                       (wait == redis_wait::automatic && facts.has_waitaof && always_syncs && replicas != 0);
-  const std::string policy = facts.appendfsync.empty() ? "unknown" : artillery::admin::printable(facts.appendfsync);
+  std::string policy = facts.appendfsync.empty() ? "unknown" : artillery::admin::printable(facts.appendfsync);
+  if (facts.skips_fsync_in_rewrites) policy += ", except during rewrites";
   const bool is_valkey = !info_field(facts, "valkey_version").empty();
   const std::string version = info_field(facts, is_valkey ? "valkey_version" : "redis_version");
   plan.description = {

@@ -13,6 +13,7 @@ struct redis_facts {
   std::string info;         ///< the reply to INFO
   std::string appendfsync;  ///< empty if the server refuses CONFIG GET
   bool has_waitaof = false;
+  bool skips_fsync_in_rewrites = false;  ///< `no-appendfsync-on-rewrite`
 };
 
 /// How a run confirms its writes, and what that guarantees.

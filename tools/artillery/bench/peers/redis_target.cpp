@@ -47,6 +47,9 @@ redis_facts ask_redis(const server_address& server, const run_scope& scope) {
   connection.send({"CONFIG", "GET", "appendfsync"}, [&](const resp_reply& reply) {
     if (reply.error.empty() && reply.parts.size() == 2) facts.appendfsync = reply.parts.back();
   });
+  connection.send({"CONFIG", "GET", "no-appendfsync-on-rewrite"}, [&](const resp_reply& reply) {
+    facts.skips_fsync_in_rewrites = reply.error.empty() && reply.parts.size() == 2 && reply.parts.back() == "yes";
+  });
   connection.send({"WAITAOF", "0", "0", "1"}, [&](const resp_reply& reply) {
     require_connection(reply);
     facts.has_waitaof = reply.error.empty();
