@@ -7,7 +7,7 @@ artillery_test(peer_client_tests
 if(NOT ARTILLERY_PYTHON)
   return()
 endif()
-set(subjects redis redis_faults redis_refusals redis_port)
+set(subjects redis redis_faults redis_cleanup redis_refusals redis_port)
 if(artillery_has_nghttp2)
   list(APPEND subjects etcd etcd_faults wrong_servers)
 endif()

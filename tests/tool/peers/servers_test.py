@@ -2,7 +2,9 @@
 
 import json
 import socket
+import subprocess
 import sys
+import time
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[3] / "tools"))
@@ -90,10 +92,29 @@ def redis_faults(processes: Processes) -> None:
     refuses(servers.primary.url, UNREACHABLE, "cannot connect")
 
 
+def redis_cleanup(processes: Processes) -> None:
+    primary = start_redis(processes).primary
+    endless = [*command(primary.url, objects=2000, operations=10**8, timeout="30s"), "--progress"]
+    load = processes.start("load", *endless)
+    load.wait_until("the measurement begins", lambda: "measuring" in load.output())
+    primary.ask("CLIENT KILL TYPE normal")
+    check(load.wait() == FAILED and primary.ask("DBSIZE") == 0, "keys remain after broken connections")
+
+    with subprocess.Popen(list(map(str, endless)), stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as piped:
+        with piped.stderr:
+            check(any(b"measuring" in line for line in piped.stderr), "the measurement did not begin")
+        while piped.poll() is None:
+            piped.terminate()
+            time.sleep(0.001)
+    check(primary.ask("DBSIZE") == 0, "keys remain after a closed pipe and repeated signals")
+
+
 def redis_refusals(processes: Processes) -> None:
     primary, replica = start_redis(processes, 1).members
     refuses(replica.url, FAILED, f"give its primary, which is {primary.host} at port {primary.port}")
     refuses(primary.url, FAILED, "needs WAITAOF", redis_wait="fsync")
+    limited = run("prlimit", "--nofile=40", *command(primary.url, clients=64), codes=[FAILED])
+    check("ulimit -n" in limited.stderr, f"the remedy is missing: {limited.stderr}")
 
     primary.ask("ACL SETUSER limited on >secret2 ~bench/* +@all -@dangerous +info", "CONFIG SET requirepass secret1")
     refuses(primary.url, FAILED, "requires a password")

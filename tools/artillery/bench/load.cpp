@@ -48,13 +48,13 @@ load::load(const bench_options& wanted, const target_opener& open)
 
 figures load::fill(const observer& observe) {
   // Each client writes at least once, so that it has its connections and its session before the measurement.
-  figures found = run(bulk_plan(phase_kind::fill, std::max(wanted_.objects, wanted_.clients)), observe);
+  figures found = run_bulk(clients_, phase_kind::fill, std::max(wanted_.objects, wanted_.clients), observe);
   objects_ = std::min(found.sent, wanted_.objects);
   return found;
 }
 
 figures load::measure(const pace& arrivals, const observer& observe) {
-  figures found = run({phase_kind::workload, arrivals, wanted_.depth, wanted_.common.timeout}, observe);
+  figures found = run(clients_, {phase_kind::workload, arrivals, wanted_.depth, wanted_.common.timeout}, observe);
   objects_ = requests_.objects();
   return found;
 }
@@ -62,26 +62,28 @@ figures load::measure(const pace& arrivals, const observer& observe) {
 figures load::erase(const observer& observe) {
   is_erasing_ = true;
   target_->stop_retries();
-  return run(bulk_plan(phase_kind::erase, objects_), observe);
+  figures found = run_bulk(clients_, phase_kind::erase, objects_, observe);
+  if (found.ended_early.empty() || wanted_.peer.address.empty()) return found;
+  // The clients of Redis and etcd do not reconnect, and the run may have ended because a connection broke.
+  cleanup_clients_.push_back(target_->connect());
+  return run_bulk(cleanup_clients_, phase_kind::erase, objects_, observe);
 }
 
 bool load::awaits_replies() const {
   return std::ranges::any_of(phases_, &phase::awaits_replies);
 }
 
-phase_plan load::bulk_plan(phase_kind kind, std::uint64_t operations) const {
+figures load::run_bulk(const client_list& clients, phase_kind kind, std::uint64_t operations, const observer& observe) {
   constexpr std::uint64_t requests_max = 256;
   constexpr std::uint64_t bytes_max = std::uint64_t{4} << 20U;
   const std::uint64_t in_flight = std::min(requests_max, bytes_max / (wanted_.record.value_size_max() + 1));
-  return {kind,
-          {.operations = operations},
-          std::max<std::uint64_t>(1, in_flight / wanted_.clients),
-          wanted_.common.timeout};
+  const std::uint64_t depth = std::max<std::uint64_t>(1, in_flight / clients.size());
+  return run(clients, {kind, {.operations = operations}, depth, wanted_.common.timeout}, observe);
 }
 
-figures load::run(const phase_plan& plan, const observer& observe) {
+figures load::run(const client_list& clients, const phase_plan& plan, const observer& observe) {
   phases_.remove_if([](const phase& each) { return !each.awaits_replies(); });
-  phase& current = phases_.emplace_back(phase_context{*target_, clients_, requests_, records_, *this}, plan);
+  phase& current = phases_.emplace_back(phase_context{*target_, clients, requests_, records_, *this}, plan);
   observe_ = observe;
   awaits_arrival_ = false;
   target_->refresh();
@@ -129,7 +131,8 @@ void load::await_signal() {
     if (error) return;
     target_->stop_retries();
     if (!is_erasing_) phases_.back().stop("interrupted");
-    signals_.clear();  // the next one ends the process
+    // A second Ctrl-C ends the process. A second SIGTERM must not: `timeout` sends two.
+    signals_.remove(SIGINT);
   });
 }
 

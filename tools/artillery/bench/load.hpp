@@ -46,8 +46,11 @@ private:
   void wake_at(artillery::duration time) override;
   void finished() override { io_.stop(); }
 
-  [[nodiscard]] figures run(const phase_plan& plan, const observer& observe);
-  [[nodiscard]] phase_plan bulk_plan(phase_kind kind, std::uint64_t operations) const;
+  using client_list = std::vector<std::unique_ptr<client>>;
+
+  [[nodiscard]] figures run(const client_list& clients, const phase_plan& plan, const observer& observe);
+  [[nodiscard]] figures run_bulk(const client_list& clients, phase_kind kind, std::uint64_t operations,
+                                 const observer& observe);
   void await_tick();
   void await_signal();
 
@@ -60,7 +63,8 @@ private:
   asio::steady_timer tick_{io_};
   asio::steady_timer arrival_{io_};
   std::unique_ptr<target> target_;
-  std::vector<std::unique_ptr<client>> clients_;
+  client_list clients_;
+  client_list cleanup_clients_;  ///< for a second attempt to erase
   observer observe_;
   artillery::time_point began_;
   std::uint64_t objects_ = 0;

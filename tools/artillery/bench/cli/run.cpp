@@ -1,6 +1,7 @@
 #include "bench/cli/run.hpp"
 
 #include <cmath>
+#include <csignal>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <utility>
@@ -92,6 +93,8 @@ exit_code run_bench(const bench_options& options) {
     return open_chain(io, std::move(at), {distinct_warnings(), read_keys(options.key_file)}, options, scope);
   };
   load generator{options, open};
+  // Ctrl-C also ends a program that reads the progress from a pipe. The objects must still be erased.
+  const auto on_broken_pipe = std::signal(SIGPIPE, SIG_IGN);
   const figures loading = generator.fill(progress_of(options, "loading", {.operations = options.objects}));
   run_outcome outcome{.system = generator.describe(), .loading = loading, .ended_early = loading.ended_early};
   if (loading.ended_early.empty()) measure_each_rate(options, generator, outcome);
@@ -99,6 +102,7 @@ exit_code run_bench(const bench_options& options) {
   // Erase first: the process ends if nobody reads its output.
   const bool may_write_later = generator.awaits_replies();
   const figures erasing = generator.erase(progress_of(options, "erasing", {.operations = generator.objects()}));
+  std::signal(SIGPIPE, on_broken_pipe);
   std::string problem = outcome.ended_early.empty() ? erasing.ended_early : outcome.ended_early;
   if (may_write_later || !erasing.ended_early.empty()) problem += '\n' + explain_remains(options, generator);
   if (loading.ended_early.empty()) print_outcome(options, outcome);

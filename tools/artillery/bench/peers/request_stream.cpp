@@ -39,6 +39,9 @@ void request_stream::fail(std::string_view cause) {
 }
 
 void request_stream::connected(std::error_code error) {
+  // Asio reports a socket that it could not open in this way.
+  if (error == asio::error::operation_aborted)
+    return fail("cannot open a socket: raise `ulimit -n`, or lower --clients");
   if (!error) socket_.set_option(tcp::no_delay{true}, error);
   if (!error) socket_.non_blocking(true, error);
   if (error) return fail("cannot connect: " + error.message());
