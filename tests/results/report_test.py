@@ -51,6 +51,8 @@ class Report(InScratchFolder):
         files = save("a", rounds("etcd", 10, offered_rate=10)), save("b", rounds("etcd", 20, offered_rate=20))
         self.assertIn("20 offered etcd (b) 20", self.report(*files))
         self.assertIn("20 offered etcd 20", self.report(*files, "--merge"))
+        newer = save("c", rounds("etcd", 10, offered_rate=10), commit="ff")
+        self.assertIn("20 offered etcd (a) 20", self.report(*files, newer, "--merge"))
 
     def test_unlike_runs_are_never_merged(self) -> None:
         save("a", rounds("artillery", 10))
@@ -69,6 +71,12 @@ class Report(InScratchFolder):
                                               ("find", "mean", 9), ("find", "median", 7)]]
         Path("a").write_text(json.dumps({"context": {"executable": "./mine"}, "benchmarks": rows}), "utf-8-sig")
         self.assertIn("sort mine 1.5 µs 2 rounds: 1 µs to 2 µs find mine 7 ns", self.report("a"))
+
+    def test_counters_of_google_benchmark_need_not_be_finite(self) -> None:
+        row = {"name": 'is "NaN', "real_time": 7, "time_unit": "ns", "errors": float("nan"), "rate": float("-inf")}
+        Path("a").write_text(json.dumps({"benchmarks": [row]}))
+        self.assertIn('is "NaN benchmark 7 ns', self.report("a"))
+        self.assertIn("'value' must be", self.report(save("b", rounds("etcd", float("nan"))), code=1))
 
     def test_names_cannot_control_the_terminal(self) -> None:
         self.assertIn(r"a\x1b[2J\x0ab", self.report(save("a", rounds("a\x1b[2J\nb", 1))))

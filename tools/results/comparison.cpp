@@ -86,9 +86,15 @@ void label_by_file(group& table, bool merges_files) {
       if (first.file != one.file && !is_same_run(first, one, merges_files)) ambiguous.insert(one.label);
     }
   }
+  std::map<std::string, std::vector<const series*>> runs;
   for (comparison& measure : table.measures) {
     for (series& one : measure.systems) {
-      if (ambiguous.contains(one.label)) one.label += " (" + one.file->name + ')';
+      if (!ambiguous.contains(one.label)) continue;
+      // Merged files all take the name of the first.
+      std::vector<const series*>& known = runs[one.label];
+      auto first = std::ranges::find_if(known, [&](const series* run) { return is_same_run(*run, one, merges_files); });
+      if (first == known.end()) first = known.insert(first, &one);
+      one.label += " (" + (*first)->file->name + ')';
     }
   }
 }

@@ -1,5 +1,6 @@
 #include "results/report/reader.hpp"
 
+#include <array>
 #include <cmath>
 #include <cstdlib>
 #include <nlohmann/json.hpp>
@@ -165,6 +166,26 @@ run_context context_of(const json& object) {
   return made;
 }
 
+/// Replaces NaN and Infinity with null. They are not JSON, but Google Benchmark writes them for counters.
+std::string without_non_finite_numbers(std::string_view text) {
+  constexpr std::array<std::string_view, 4> words{"NaN", "-NaN", "Infinity", "-Infinity"};
+  std::string result;
+  bool is_in_string = false;
+  while (!text.empty()) {
+    std::size_t length = is_in_string && text.front() == '\\' && text.size() > 1 ? 2 : 1;
+    std::string_view replacement = text.substr(0, length);
+    if (text.front() == '"') is_in_string = !is_in_string;
+    for (const std::string_view word : words) {
+      if (is_in_string || !text.starts_with(word)) continue;
+      length = word.size();
+      replacement = "null";
+    }
+    result += replacement;
+    text.remove_prefix(length);
+  }
+  return result;
+}
+
 }  // namespace
 
 result_file read_results(std::string_view name, std::string_view text) {
@@ -173,7 +194,7 @@ result_file read_results(std::string_view name, std::string_view text) {
   if (text.empty()) throw std::runtime_error{file.name + ": the file is empty; repeat its run, or leave it out"};
   std::string place = file.name;
   try {
-    const json all = json::parse(text);  // skips a byte order mark
+    const json all = json::parse(without_non_finite_numbers(text));  // skips a byte order mark
     const json* rows = field(all, "benchmarks", &json::is_array, "an array");
     if (!rows) throw std::runtime_error{"there is no array 'benchmarks'" + expected};
     if (const json* context = field(all, "context", &json::is_object, "an object"))
