@@ -54,7 +54,7 @@ public:
     chains::step at{settings_, facts, out, next_request_};
     for (const chains::replica_question& each : renewals) authority_.ask(each, at);
     // A node reads the table before it deletes a replica.
-    if (std::exchange(replicas_, renewals.size()) > replicas_) static_cast<void>(copy_.refresh(at));
+    if (std::exchange(replicas_, renewals.size()) > renewals.size()) static_cast<void>(copy_.refresh(at));
     facts.now += 2ms;
     do {
       for (const chains::any_action& each : std::exchange(out.actions, {})) {
@@ -91,7 +91,7 @@ public:
     const std::set<node_id> present = fleet.present();
     for (duration passed{}; passed < 1s; passed += ideal_fleet::tick_length) {
       fleet.tick();
-      if (std::exchange(seen_, fleet.table().newest()) != seen_) list_renewals(fleet);
+      if (std::exchange(seen_, fleet.table().newest()) != fleet.table().newest()) list_renewals(fleet);
       for (const node_id& id : present)
         users_.try_emplace(id, fleet, id).first->second.tick(fleet, renewals_[id], id == *present.rbegin(), count);
     }

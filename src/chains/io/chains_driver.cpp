@@ -198,8 +198,7 @@ void chains_driver::update() {
       update();
     }));
   }
-  if (std::exchange(is_formed_, core_.is_formed()) != is_formed_ && is_formed_ && chains_.table != nullptr &&
-      parts_.report)
+  if (!std::exchange(is_formed_, core_.is_formed()) && is_formed_ && chains_.table != nullptr && parts_.report)
     parts_.report(chain_formed{core_.table().view_of(0)});
   carry_out(std::move(out));
 }

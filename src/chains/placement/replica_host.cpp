@@ -47,7 +47,7 @@ bool is_covered_by(const replication::view& chain, const replication::replica_st
 bool replica_host::prepare(const host_list& hosts, step& at) {
   const host_list::host* const self = hosts.find(at.settings.id);
   if (self == nullptr || self->at.is_none() || self->at.is_any()) return false;
-  if (std::exchange(at_, self->at) != at_ && !(replicas_.empty() && inspected_.empty()))
+  if (std::exchange(at_, self->at) != self->at && !(replicas_.empty() && inspected_.empty()))
     at.act(action::move_replicas{at_});
   std::erase_if(closing_, [&](std::size_t chain) { return !at.facts.replicas.contains(chain); });
   return true;
@@ -104,7 +104,7 @@ void replica_host::update(table_copy& copy, const host_list& hosts, bool is_leav
     const situation now{chain,  found->second.status, table.wanted_of(chain),
                         hosts,  is_leaving,           table.wanted_of(chain).nodes.size() >= copies_,
                         copies_};
-    if (std::exchange(own.epoch, now.here.view.epoch) != own.epoch) {
+    if (std::exchange(own.epoch, now.here.view.epoch) != now.here.view.epoch) {
       own = {.epoch = own.epoch,
              .epoch_since = at.now(),
              .retired_at = own.retired_at,
