@@ -67,6 +67,23 @@ TEST_CASE("compat.hpp lists the replacement of each deprecated name", "[rules]")
   }
 }
 
+TEST_CASE("tests use only those names of Catch2 that catch.hpp provides for both versions", "[rules]") {
+  const std::string scope = "Catch::";
+  const std::vector<std::string> names{"Approx", "Contains", "EndsWith", "Generators::", "Matchers::", "StartsWith"};
+  for (const auto& entry : fs::recursive_directory_iterator{fs::path{ARTILLERY_SOURCE_DIR} / "tests"}) {
+    const std::string file = entry.path().filename().string();
+    if (!file.ends_with("pp") || file.starts_with("catch") || file == "tree_test.cpp") continue;
+    const std::string text = content_of(entry.path());
+    INFO(entry.path());
+    CHECK(text.find("<catch2/") == std::string::npos);
+    for (std::size_t at = text.find(scope); at != std::string::npos; at = text.find(scope, at + 1)) {
+      const std::string used = text.substr(at + scope.size(), 20);
+      INFO(used);
+      CHECK(std::ranges::any_of(names, [&](const std::string& name) { return used.starts_with(name); }));
+    }
+  }
+}
+
 TEST_CASE("documents and examples use no deprecated name", "[rules]") {
   // The names of compat.hpp, with enough context to tell them from plain words and from their replacements.
   const std::string spellings =
