@@ -122,12 +122,10 @@ check_seeds() {
 check_node_mutants() {
   local kind status=0
   ./dev build quick artillery_mutants
-  for kind in nodes maps; do
+  for kind in nodes maps chains; do
     build/quick/tests/sim/command/artillery_mutants mutants "$kind" --seeds-max "$mutant_seeds_max" || status=1
   done
   build/quick/tests/sim/command/artillery_mutants mutants views --mutant lease_ignores_slew --seeds-max 30 || status=1
-  # It also runs this many seeds without a mutant, and these are slow. Each mutant has a noted seed.
-  build/quick/tests/sim/command/artillery_mutants mutants chains --seeds-max 30 || status=1
   return "$status"
 }
 
