@@ -70,7 +70,7 @@ check_guarantees() {
 check_kubernetes() {
   ((EUID == 0)) || skip "runs this check without root"
   skip_without_conda
-  need "$packages_namespaces" python3-yaml openssl
+  need "$packages_namespaces" "$packages_released" python3-yaml openssl
   need_storage_peers
   conda_install "$root/build/kubernetes" kubernetes-helm kubernetes-server kubernetes-client
   ./dev build release artillery

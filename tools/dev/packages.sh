@@ -20,6 +20,7 @@ packages_raft="libraft-dev libuv1-dev"
 packages_pip="python3-pip python3-setuptools python3-wheel"
 packages_pages="zsh fish mandoc"
 packages_site="mkdocs python3-pymdownx python3-yaml doxygen"
+packages_released="libcpp-httplib-dev" # for --http of release 0.3
 packages_browser="python3 chromium"
 packages_confinement="systemd libseccomp2"
 packages_debian="dpkg-dev file"
@@ -146,7 +147,10 @@ need_storage_peers() { (need "$packages_namespaces" "$packages_redis") && unpack
 # need_for_tier <system|long>: the outside programs that these tests use. A test whose program is missing is skipped.
 need_for_tier() {
   (need "$packages_browser") || true
-  if [[ "$1" == long ]]; then return; fi
+  if [[ "$1" == long ]]; then
+    (need "$packages_released") || true # this tier builds the released commands, which other checks reuse
+    return
+  fi
   local packages=("$packages_redis" "$packages_pip" "$packages_pages" "$packages_site" "$packages_confinement" openssl)
   # Without root, the tests that make network namespaces are skipped.
   if ((EUID == 0)); then packages+=("$packages_namespaces" "$packages_mdns"); fi
@@ -228,6 +232,6 @@ command_setup() {
   need_toolchain bench
   need "$packages_clang" "$packages_format" "$packages_tidy" "$packages_script_lint" "$packages_plot" "$packages_peers" \
     "$packages_pip" "$packages_pages" "$packages_site" "$packages_debian" "$packages_clean_root" "$packages_browser" \
-    "$packages_mdns" "$packages_redis" "$packages_raft" "$packages_aarch64"
+    "$packages_mdns" "$packages_redis" "$packages_raft" "$packages_aarch64" "$packages_released"
   say "dev: everything is installed"
 }
