@@ -72,6 +72,10 @@ class ControlPlane:
         require(status < 300 or status in accepted, f"{method} {path}: {text.decode()}")
         return json.loads(text) if status < 300 else None
 
+    def show_state(self, namespace):
+        """A pod that was never scheduled has no log. The events say why."""
+        print(Namespace(self, namespace).kubectl("get", "statefulsets,pods,persistentvolumeclaims,events"))
+
     def add_nodes(self, count):
         room = {"cpu": "8", "memory": "32Gi", "pods": "110"}
         for number in range(count):

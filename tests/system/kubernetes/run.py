@@ -72,6 +72,7 @@ def play(arguments):
             play_one(plane, name, arguments)
     except pods.Failure:
         pods.show_logs(site)
+        plane.show_state(name)
         raise
     finally:
         if arguments.logs:
