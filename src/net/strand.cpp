@@ -13,7 +13,6 @@
 #include <typeinfo>
 
 namespace artillery::net {
-namespace {
 
 /// Records that an execution context shuts down. A handler that is queued later would outlive the services of its
 /// sockets and timers.
@@ -22,15 +21,34 @@ public:
   static const asio::execution_context::id id;
 
   explicit shutdown_watch(asio::execution_context& owner) : asio::execution_context::service{owner} {}
-  [[nodiscard]] const std::atomic<bool>& has_begun() const noexcept { return has_begun_; }
+  [[nodiscard]] bool has_begun() const noexcept { return has_begun_; }
+
+  /// Holds up a shutdown that has not begun yet. Asio empties its queue without a lock, so a post of another thread,
+  /// such as that of a disk, must finish first.
+  class delay {
+  public:
+    explicit delay(shutdown_watch& of) noexcept : of_{of} { ++of_.delays_; }
+    delay(const delay&) = delete;
+    delay& operator=(const delay&) = delete;
+    ~delay() { --of_.delays_; }
+
+  private:
+    shutdown_watch& of_;
+  };
 
 private:
-  void shutdown() override { has_begun_ = true; }
+  void shutdown() override {
+    has_begun_ = true;
+    while (delays_ != 0) std::this_thread::yield();
+  }
 
   std::atomic<bool> has_begun_{false};
+  std::atomic<std::size_t> delays_{0};
 };
 
 const asio::execution_context::id shutdown_watch::id;
+
+namespace {
 
 /// Returns null if `erased` holds another type, or if Asio cannot check the type.
 template <class Executor>
@@ -69,7 +87,7 @@ struct strand::state {
   /// The same executor if it is that of an `io_context`, as in most programs. It needs no indirect calls.
   const asio::io_context::executor_type* const plain = executor_in<asio::io_context::executor_type>(user);
   asio::execution_context& context = asio::query(user, asio::execution::context);
-  const std::atomic<bool>& is_shut_down = asio::use_service<shutdown_watch>(context).has_begun();
+  shutdown_watch& shutdown = asio::use_service<shutdown_watch>(context);
 
   std::atomic<std::size_t> references{0};
   std::atomic<std::size_t> work_count{0};
@@ -101,13 +119,15 @@ public:
     const std::lock_guard guard{own.mutex};
     own.has_turn = false;
     own.ready.splice(own.posted);
-    if (std::uncaught_exceptions() != 0 && !own.is_shut_down) return;
+    if (std::uncaught_exceptions() != 0 && !own.shutdown.has_begun()) return;
     dropped.splice(own.ready);
     dropped.splice(own.handed_over);
   }
 
   static void schedule(state& own) {
     turn next{own, {.never_blocks = true}};
+    const shutdown_watch::delay until_posted{own.shutdown};
+    if (own.shutdown.has_begun()) return;
     if (own.plain != nullptr) return asio::post(*own.plain, std::move(next));
     asio::post(own.user, std::move(next));
   }
@@ -227,7 +247,7 @@ bool strand::try_inline(void (*call)(void*), void* function) const {
 void strand::enqueue(handler_queue& one, mode how) const {
   state& own = *state_;
   if (how.hands_over && running_in_this_thread()) return own.handed_over.splice(one);
-  if (own.is_shut_down) return;
+  if (own.shutdown.has_begun()) return;
   const strand kept{state_, {}};  // the handler may own this object, and end on another thread at once
   {
     const std::lock_guard guard{own.mutex};

@@ -6,11 +6,13 @@
 #include <asio/post.hpp>
 #include <asio/strand.hpp>
 #include <asio/thread_pool.hpp>
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <stdexcept>
 #include <string>
+#include <thread>
 
 #include "catch.hpp"
 
@@ -25,20 +27,36 @@ asio::any_io_executor executor_of(asio::io_context& context, kind_of_executor ki
   return asio::make_strand(context);
 }
 
-/// Throws in place of posting while `is_full` is set.
-struct limited_executor {
+/// Calls `before_post` each time, which may throw or wait.
+struct hooked_executor {
   template <class Function>
   void execute(Function function) const {
-    if (*is_full) throw std::bad_alloc{};
+    (*before_post)();
     asio::post(*context, std::move(function));
   }
   [[nodiscard]] asio::execution_context& query(asio::execution::context_t /*property*/) const { return *context; }
   static constexpr auto query(asio::execution::blocking_t /*property*/) { return asio::execution::blocking_t::never; }
-  bool operator==(const limited_executor&) const noexcept = default;
+  bool operator==(const hooked_executor&) const noexcept = default;
 
   asio::io_context* context;
-  const bool* is_full;
+  const std::function<void()>* before_post;
 };
+
+/// Calls a function when its context shuts down: after the services that were added later, and before the scheduler.
+struct shutdown_hook final : asio::execution_context::service {
+  static inline const asio::execution_context::id id;
+
+  explicit shutdown_hook(asio::execution_context& owner) : asio::execution_context::service{owner} {}
+  void shutdown() override { function(); }
+
+  std::function<void()> function;
+};
+
+bool drops_handlers(const strand& target) {
+  const auto owned = std::make_shared<int>();
+  asio::post(target, [owned] {});
+  return owned.use_count() == 1;
+}
 
 }  // namespace
 
@@ -208,7 +226,10 @@ TEST_CASE("a strand continues in order after a handler throws", "[net][strand]")
 TEST_CASE("a strand keeps its handlers if it cannot schedule a turn", "[net][strand]") {
   asio::io_context context;
   bool is_full = false;
-  const strand here{asio::any_io_executor{limited_executor{&context, &is_full}}};
+  const std::function<void()> allocate = [&] {
+    if (is_full) throw std::bad_alloc{};
+  };
+  const strand here{asio::any_io_executor{hooked_executor{&context, &allocate}}};
   std::string order;
   asio::post(here, [&] {
     asio::post(here, [&] { order += "kept"; });
@@ -236,6 +257,30 @@ TEST_CASE("a context that is destroyed frees the handlers that own their strand"
   }
 
   CHECK(owned.use_count() == 1);
+}
+
+TEST_CASE("a context that is destroyed first lets the post of another thread finish", "[net][strand]") {
+  std::atomic<bool> is_posting{false};
+  bool has_overlapped = false;
+  std::function<void()> await_shutdown;
+  std::thread poster;
+  {
+    asio::io_context context;
+    asio::use_service<shutdown_hook>(static_cast<asio::execution_context&>(context)).function = [&] {
+      has_overlapped = is_posting;
+      poster.join();
+      await_shutdown = nullptr;
+    };
+    await_shutdown = [&is_posting, probe = strand{context.get_executor()}] {
+      is_posting = true;
+      while (!drops_handlers(probe)) std::this_thread::yield();
+      is_posting = false;
+    };
+    const strand here{asio::any_io_executor{hooked_executor{&context, &await_shutdown}}};
+    poster = std::thread{[here] { asio::post(here, [] {}); }};
+    while (!is_posting) std::this_thread::yield();
+  }
+  CHECK_FALSE(has_overlapped);
 }
 
 TEST_CASE("hand-overs and posts from several threads never overlap", "[net][strand]") {
