@@ -2,7 +2,7 @@ if(NOT TARGET artillery_c)
   return()
 endif()
 
-artillery_test(c_tests SOURCES interface_test.cpp LINKS artillery_c Threads::Threads LABELS tsan WAITS)
+artillery_test(c_tests SOURCES interface_test.cpp LINKS artillery_c Threads::Threads LABELS tsan WAITS TIMEOUT 300)
 if(TARGET artillery_admin)
   target_sources(c_tests PRIVATE admin_test.cpp)
 endif()

@@ -399,11 +399,14 @@ TEST_CASE("results that nobody fetches are limited") {
 TEST_CASE("watches at their limit block no other call") {
   const test_node node;
   const artillery_options options = defaults();
-  // Until the node has reached its chain, the lower limit `waiting_calls_max` applies.
-  REQUIRE(node.wait(artillery_get(node.at, key, &options))->status == ARTILLERY_OK);
   const artillery_version start{0, 0};
   artillery_call last = 0;
-  for (int i = 0; i < 65'536; ++i) last = artillery_watch(node.at, nullptr, &start, nullptr);
+  for (int i = 0; i < 65'536; ++i) {
+    // The first read waits for the chain: until then, the lower limit `waiting_calls_max` applies. The others keep the
+    // node's backlog short, since the thread sanitizer needs a minute for all watches.
+    if (i % 8192 == 0) REQUIRE(node.wait(artillery_get(node.at, key, &options))->status == ARTILLERY_OK);
+    last = artillery_watch(node.at, nullptr, &start, nullptr);
+  }
   REQUIRE(last > 0);
   CHECK(artillery_watch(node.at, nullptr, &start, nullptr) == ARTILLERY_BUSY);
   CHECK(node.wait(artillery_get(node.at, key, &options))->status == ARTILLERY_OK);
