@@ -26,7 +26,7 @@ struct known_error {
   std::string_view remedy;
 };
 
-constexpr std::array<known_error, 11> known_errors{{
+constexpr std::array<known_error, 14> known_errors{{
     {"no leader", "Start a majority of etcd's members, and check the network between them"},
     {"database space exceeded", "etcd has no space: compact and defragment it, then run `etcdctl alarm disarm`"},
     {"too many operations", "Set etcd's --max-txn-ops to at least 128, its default"},
@@ -38,6 +38,9 @@ constexpr std::array<known_error, 11> known_errors{{
     {"tls:", gateway_remedy},
     {"connection error", gateway_remedy},
     {"connection closed", gateway_remedy},
+    {"transport is closing", gateway_remedy},
+    {"read tcp", gateway_remedy},
+    {"write tcp", gateway_remedy},
 }};
 
 /// Returns foreign text in parentheses, fit for one line of a log.

@@ -57,6 +57,15 @@ TEST_CASE("only releases without the fix for stale reads are warned of", "[etcd]
     CHECK_FALSE(has_stale_reads(other));
 }
 
+TEST_CASE("a member that refuses its own gateway is named, whenever the gateway notices it", "[etcd]") {
+  for (const char* message : {"connection closed", "transport is closing",
+                              "write tcp 127.0.0.1:5->127.0.0.2:6: write: connection reset by peer",
+                              "read tcp 127.0.0.1:5->127.0.0.2:6: read: connection reset by peer"}) {
+    const std::string body = std::string{R"({"code":14,"message":")"} + message + R"("})";
+    CHECK_THAT(failure_of({.status = 503, .body = body}).text, Contains("must also be valid for clients"));
+  }
+}
+
 TEST_CASE("an unknown error of etcd is quoted on one short line", "[etcd]") {
   const std::string body = R"({"code":2,"message":"odd\u001b)" + std::string(5000, 'x') + R"(\nmore"})";
   const std::string text = failure_of({.status = 500, .body = body}).text;
