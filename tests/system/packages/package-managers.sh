@@ -9,6 +9,9 @@ manager=$1 tools=$(realpath "$2") components=("${@:3}")
 here=$source_tree/tests/system/packages
 # Without optimization, debug and release builds have the same objects.
 export CCACHE_BASEDIR=$scratch CCACHE_NOHASHDIR=1 CMAKE_CXX_COMPILER_LAUNCHER=ccache
+# In the checkout, `conan install` would leave a CMakeUserPresets.json that includes a file of the scratch folder.
+# Once that folder is gone, CMake refuses every preset.
+cd "$scratch"
 
 # use <cmake argument…>
 use() {
