@@ -143,13 +143,14 @@ void membership_world::leave(host which) {
 
 void membership_world::suspend(host which, duration length, bool deaf) {
   disturb_by_stop(which, length);
-  world_.suspend(which, length);
-  if (!deaf || nodes_[which].deaf) return;
-  nodes_[which].deaf = true;
-  for (host h = 0; h < nodes_.size(); ++h) {
-    if (h != which) world_.cut(h, which);
+  if (deaf && !std::exchange(nodes_[which].deaf, true)) {
+    for (host h = 0; h < nodes_.size(); ++h) {
+      if (h != which) world_.cut(h, which);
+    }
+    world_.schedule(world_.now() + length, [this, which] { hear_again(which); });
   }
-  world_.schedule(world_.now() + length, [this, which] { hear_again(which); });
+  // Scheduled last, the wake-up follows the return of the links. A stream that is opened over a cut link fails.
+  world_.suspend(which, length);
 }
 
 /// Reconnects a deaf machine, also one that was restarted before it woke up.
