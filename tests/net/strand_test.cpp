@@ -13,6 +13,7 @@
 #include <stdexcept>
 #include <string>
 #include <thread>
+#include <utility>
 
 #include "catch.hpp"
 
@@ -47,7 +48,10 @@ struct shutdown_hook final : asio::execution_context::service {
   static inline const asio::execution_context::id id;
 
   explicit shutdown_hook(asio::execution_context& owner) : asio::execution_context::service{owner} {}
-  void shutdown() override { function(); }
+  // Newer versions of Asio shut the services of an `io_context` down twice.
+  void shutdown() override {
+    if (const auto once = std::exchange(function, nullptr)) once();
+  }
 
   std::function<void()> function;
 };
