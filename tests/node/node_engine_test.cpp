@@ -206,9 +206,12 @@ TEST_CASE("a barrier fails without an engine, without a chain, and after the end
     CHECK_FALSE(one.node->try_engine_barrier());
     return with.of.all.error_of([&](auto done) { one.node->async_engine_barrier(50ms, done); });
   };
-  CHECK(error_at(with.of.start("plain", 1)) == errc::invalid_configuration);
+  watched& plain = with.of.start("plain", 1);
+  CHECK(error_at(plain) == errc::invalid_configuration);
+  with.of.kill(plain);  // otherwise the next node could find its chain
   watched& alone = with.start(0);
   CHECK(error_at(alone) == errc::timed_out);
+  REQUIRE(with.of.all.until([&] { return alone.last<node_started>() != nullptr; }));
   REQUIRE_FALSE(with.of.all.error_of([&](auto done) { alone.node->async_leave("", leave_options{}, done); }));
   REQUIRE(with.of.all.until([&] { return alone.ended.has_value(); }));
   CHECK(error_at(alone) == errc::not_running);

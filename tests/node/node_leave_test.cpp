@@ -156,6 +156,14 @@ TEST_CASE("a node with the only copy fails to leave in time and keeps serving, u
   CHECK_FALSE(*holder.ended);
 }
 
+TEST_CASE("a node that is still starting refuses to leave, and can leave once it has started", "[node][leave]") {
+  town here;
+  watched& early = here.start("a");
+  CHECK(here.leave(early, leave_options{}) == errc::not_running);
+  REQUIRE(here.all.until([&] { return early.last<node_started>() != nullptr; }));
+  CHECK_FALSE(here.leave(early, leave_options{}));
+}
+
 TEST_CASE("the io_context runs out of work after its only node has left", "[node][leave]") {
   town here;
   watched& alone = here.start("a", 1);
