@@ -56,7 +56,7 @@ TEST_CASE("after any additions, drains and losses, the planner rests and its rul
   const std::size_t chains = draw(1, 24);
   const std::size_t copies = draw(2, 3);
   const std::size_t zones = seed % 2 == 0 ? 0 : draw(2, 4);
-  const std::size_t needed = std::max<std::size_t>(artillery::chains::nodes_needed(chains, copies) + 1, 4);
+  const std::size_t needed = std::max<std::size_t>(artillery::chains::nodes_needed(chains, copies), 4);
   ideal_fleet fleet{chains, copies};
   std::vector<node_id> usable = add_nodes(fleet, needed + draw(0, 8), zones);
   require_rest(fleet);
@@ -287,6 +287,59 @@ TEST_CASE("chains are founded on the fewest nodes that have room for them", "[ch
   ideal_fleet fleet{chains, 3};
   add_nodes(fleet, artillery::chains::nodes_needed(chains, 3), zones);
   require_rest(fleet);
+}
+
+TEST_CASE("the fewest nodes that have room for all copies get them", "[chains][placement]") {
+  const std::size_t chains = GENERATE(18U, 21U, 26U);
+  const std::size_t zones = GENERATE(0U, 2U, 3U);
+  const std::size_t leaving = GENERATE(0U, 1U, 2U);
+  CAPTURE(chains, zones, leaving);
+  ideal_fleet fleet{chains, 3};
+  const std::vector<node_id> all = add_nodes(fleet, artillery::chains::nodes_needed(chains, 3) + 1, zones);
+  require_rest(fleet);
+  SECTION("after a loss") {
+    fleet.set_present(all[leaving], false);
+  }
+  SECTION("after a drain") {
+    fleet.set_draining(all[leaving], true);
+  }
+  SECTION("after a resize") {
+    fleet.resize(1);
+    fleet.set_draining(all[leaving], true);
+    require_rest(fleet);
+    fleet.resize(3);
+  }
+  require_rest(fleet);
+}
+
+TEST_CASE("a full node makes room for a replica that cannot join its chain", "[chains][placement]") {
+  ideal_fleet fleet{17, 3};
+  const std::vector<node_id> full = add_nodes(fleet, 2, 2);
+  const std::vector<node_id> roomy{fleet.add("z2"), fleet.add("z2")};
+  const node_id sick = fleet.add("z2");
+  require_rest(fleet);
+  artillery::chains::table_rows rows = fleet.rows();
+  for (auto& [chain, wanted] : rows.wanted) {
+    wanted.nodes = chain < 16 ? std::vector{full[0], full[1], roomy[chain % 2]} : std::vector{roomy[0], roomy[1], sick};
+    for (std::size_t place = 0; place < 3; ++place)
+      rows.views.at(chain).view.replicas.at(place).id.node = wanted.nodes[place];
+  }
+  rows.views.at(16).view.replicas.pop_back();
+  SECTION("its node has trouble") {
+    fleet.set_fitness(sick, host_fitness::cannot_join);
+  }
+  SECTION("its copy has stalled") {
+    rows.nodes.at(sick).stalls[16] = artillery::chains::stall_cause::unreachable;
+  }
+
+  artillery::chains::placement loads{rows, fleet.hosts(), fleet.now(), fleet.now()};
+  const auto displacement = loads.next_move();
+  REQUIRE(displacement);
+  loads.begin(*displacement);
+  const auto replacement = loads.next_move();
+  REQUIRE(replacement);
+  CHECK(replacement->chain == 16);
+  CHECK(std::ranges::count(replacement->nodes, sick) == 0);
 }
 
 TEST_CASE("chains wait for enough nodes, and say how many", "[chains][diagnosis]") {

@@ -199,8 +199,8 @@ std::optional<planned_move> placement::abandon_move() const {
         continue;
       if (auto next = keep_replica(chain, id)) return next;
       const auto to = best_partner(chain, others_than(id, chain), id);
-      if (!to || nodes_.at(*to).has_stalled(chain)) continue;
-      if (auto next = move(chain, id, *to)) return next;
+      const bool has_target = to && !nodes_.at(*to).has_stalled(chain);
+      if (auto next = has_target ? move(chain, id, *to) : make_room(chain, id)) return next;
     }
   }
   return std::nullopt;
@@ -219,6 +219,7 @@ std::optional<planned_move> placement::add_copy() const {
     }
     if (!std::ranges::all_of(load.nodes, [&](const node_id& each) { return has_replica_at(view, each); })) continue;
     const auto to = best_partner(chain, load.nodes, {});
+    if (auto next = to ? std::nullopt : make_room(chain, {})) return next;
     if (!to || nodes_.at(*to).is_busy()) continue;
     planned_move next{chain, load.nodes};
     next.nodes.push_back(*to);
@@ -234,7 +235,7 @@ std::optional<planned_move> placement::replace_node() const {
       if (!must_go(id, chain)) continue;
       // A chain that lacks a copy does not wait for a new node: its first moves may be stuck.
       const auto to = best_partner(chain, others_than(id, chain), id, !node.is_present);
-      if (auto next = to ? move(chain, id, *to) : std::nullopt) return next;
+      if (auto next = to ? move(chain, id, *to) : make_room(chain, id)) return next;
       if (auto next = node.is_present ? std::nullopt : keep_replica(chain, id)) return next;
     }
   }
@@ -256,16 +257,44 @@ std::optional<planned_move> placement::relieve_node() const {
       const std::vector<node_id> others = others_than(id, chain);
       const auto to = best_partner(chain, others, id);
       // With two copies, the writes wait for this replica, which is worse than a shared zone.
-      if (to && serves && others.size() > 1 && in_zone_of(*to, others) > in_zone_of(id, others)) continue;
+      const bool can_stay = serves && others.size() > 1;
+      if (to && can_stay && in_zone_of(*to, others) > in_zone_of(id, others)) continue;
       const bool gains_space = to && nodes_.at(*to).has_disk() && !has_space(node, chain);
-      if (to && is_fit(*to, chain) && (gains_space || std::ranges::any_of(view.replicas, is_sound))) {
+      const bool has_sound_replica = std::ranges::any_of(view.replicas, is_sound);
+      if (to && is_fit(*to, chain) && (gains_space || has_sound_replica)) {
         if (auto next = move(chain, id, *to)) return next;
-      } else if (auto next = serves ? std::nullopt : keep_replica(chain, id)) {
-        return next;
+        continue;
       }
+      if (auto next = serves ? std::nullopt : keep_replica(chain, id)) return next;
+      if (auto next = has_sound_replica && !can_stay ? make_room(chain, id) : std::nullopt) return next;
     }
   }
   return std::nullopt;
+}
+
+/// All nodes that could take a replica of `chain` may be full, while those that hold it have room. Then a full node
+/// gives another chain to one of these. The calling rule fills the free place before balancing can.
+std::optional<planned_move> placement::make_room(std::size_t chain, const node_id& instead_of) const {
+  const std::vector<node_id> holders = others_than(instead_of, chain);
+  std::optional<std::tuple<std::size_t, std::size_t, std::size_t, node_id, node_id>> best;
+  for (const auto& [id, node] : nodes_) {
+    if (!node.is_present || node.is_draining || std::ranges::count(node.chains, chain) != 0) continue;
+    if (!is_fit(id, chain) || loses_last_disk(instead_of, id, holders)) continue;
+    if (node.has_room()) return std::nullopt;
+    for (const node_id& to : holders) {
+      if (!nodes_.at(to).has_room()) continue;
+      for (const std::size_t displaced : node.chains) {
+        const std::vector<node_id> others = others_than(id, displaced);
+        if (chains_.at(displaced).is_moving || std::ranges::count(others, to) != 0) continue;
+        if (!is_fit(to, displaced) || loses_last_disk(id, to, others)) continue;
+        const std::tuple cost{in_zone_of(id, holders), in_zone_of(to, others), displaced, id, to};
+        if (!best || cost < *best) best = cost;
+      }
+    }
+  }
+  if (!best) return std::nullopt;
+  const auto& [crowd, displaced_crowd, displaced, from, to] = *best;
+  return move(displaced, from, to);
 }
 
 /// Wants a replica again that was being handed over. Its node is busy for as long as it waits for the absent one.
