@@ -75,6 +75,7 @@ check_kubernetes() {
   conda_install "$root/build/kubernetes" kubernetes-helm kubernetes-server kubernetes-client
   ./dev build release artillery
   tests/system/released/build-agent.sh 0a508c66 build/released/0a508c66
+  rm -rf "$logs/kubernetes" # the pods of an earlier run had the same names
   tests/system/kubernetes/run.py --artillery build/release/tools/artillery/artillery \
     --released build/released/0a508c66/artillery --logs "$logs/kubernetes"
 }

@@ -89,6 +89,13 @@ class Release:
 
         wait_until(f"the StatefulSet reports {ready} ready pods", lambda: status().get("readyReplicas", 0) == ready)
 
+    def show_status(self):
+        """The logs do not show the views of many chains, or their moves."""
+        print(f"---- load: {self.load.problem or 'no problem'}")
+        for pod in list(self.kubelet.pods.values()):
+            with contextlib.suppress(Failure):
+                print(f"---- status of {pod.name}", pod.execute("artillery", "status", "--format=json"), sep="\n")
+
     def voters(self):
         return self.names_of(each["id"] for each in self.ask("status")["chain"].get("voters", []))
 
@@ -151,7 +158,11 @@ class Release:
 
     def take(self, step):
         began, self.load.longest = time.monotonic(), 0.0
-        step()
+        try:
+            step()
+        except Failure:
+            self.show_status()
+            raise
         print(f"{time.monotonic() - began:5.1f} s  {self.name}: {step.__name__.replace('_', ' ')}; "
               f"longest request {self.load.longest:.1f} s", flush=True)
 
