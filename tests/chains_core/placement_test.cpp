@@ -342,6 +342,23 @@ TEST_CASE("a full node makes room for a replica that cannot join its chain", "[c
   CHECK(std::ranges::count(replacement->nodes, sick) == 0);
 }
 
+TEST_CASE("a full node makes room for a chain that is too large for the other nodes", "[chains][placement]") {
+  ideal_fleet fleet{32, 1};
+  const std::vector<node_id> full = add_nodes(fleet, 2);
+  require_rest(fleet);
+  const node_id leaving = fleet.rows().wanted_of(0).nodes.front();
+  const node_id staying = leaving == full[0] ? full[1] : full[0];
+  fleet.change_row(leaving, [](auto& row) { row.data_bytes[0] = 1U << 30U; });
+  const node_id small = fleet.add();
+  fleet.tick();
+  fleet.change_row(small, [](auto& row) { row.free_bytes = 100U << 20U; });
+
+  fleet.set_draining(leaving, true);
+
+  require_rest(fleet);
+  CHECK(fleet.rows().wanted_of(0).has(staying));
+}
+
 TEST_CASE("chains wait for enough nodes, and say how many", "[chains][diagnosis]") {
   ideal_fleet fleet{4, 3};
   add_nodes(fleet, 2);

@@ -198,9 +198,10 @@ std::optional<planned_move> placement::abandon_move() const {
       if (!node.has_stalled(chain) || chains_.at(chain).is_planned || has_replica_at(table_.view_of(chain), id))
         continue;
       if (auto next = keep_replica(chain, id)) return next;
+      if (auto next = make_room(chain, id)) return next;
       const auto to = best_partner(chain, others_than(id, chain), id);
-      const bool has_target = to && !nodes_.at(*to).has_stalled(chain);
-      if (auto next = has_target ? move(chain, id, *to) : make_room(chain, id)) return next;
+      if (!to || nodes_.at(*to).has_stalled(chain)) continue;
+      if (auto next = move(chain, id, *to)) return next;
     }
   }
   return std::nullopt;
@@ -218,8 +219,8 @@ std::optional<planned_move> placement::add_copy() const {
       return next;
     }
     if (!std::ranges::all_of(load.nodes, [&](const node_id& each) { return has_replica_at(view, each); })) continue;
+    if (auto next = make_room(chain, {})) return next;
     const auto to = best_partner(chain, load.nodes, {});
-    if (auto next = to ? std::nullopt : make_room(chain, {})) return next;
     if (!to || nodes_.at(*to).is_busy()) continue;
     planned_move next{chain, load.nodes};
     next.nodes.push_back(*to);
@@ -233,9 +234,10 @@ std::optional<planned_move> placement::replace_node() const {
     if (node.is_present && !node.is_draining) continue;
     for (const std::size_t chain : node.chains) {
       if (!must_go(id, chain)) continue;
+      if (auto next = make_room(chain, id)) return next;
       // A chain that lacks a copy does not wait for a new node: its first moves may be stuck.
       const auto to = best_partner(chain, others_than(id, chain), id, !node.is_present);
-      if (auto next = to ? move(chain, id, *to) : make_room(chain, id)) return next;
+      if (auto next = to ? move(chain, id, *to) : std::nullopt) return next;
       if (auto next = node.is_present ? std::nullopt : keep_replica(chain, id)) return next;
     }
   }
@@ -272,29 +274,42 @@ std::optional<planned_move> placement::relieve_node() const {
   return std::nullopt;
 }
 
-/// All nodes that could take a replica of `chain` may be full, while those that hold it have room. Then a full node
-/// gives another chain to one of these. The calling rule fills the free place before balancing can.
+/// All nodes that suit `chain` may be full, while others have room, such as those that hold it. Then a full node gives
+/// another chain away. That waits until the calling rule can fill the free place, or else balancing would.
 std::optional<planned_move> placement::make_room(std::size_t chain, const node_id& instead_of) const {
+  if (has_replica_at(table_.view_of(chain), instead_of) && nodes_.at(instead_of).is_busy()) return std::nullopt;
   const std::vector<node_id> holders = others_than(instead_of, chain);
-  std::optional<std::tuple<std::size_t, std::size_t, std::size_t, node_id, node_id>> best;
+  std::vector<node_id> full;
   for (const auto& [id, node] : nodes_) {
     if (!node.is_present || node.is_draining || std::ranges::count(node.chains, chain) != 0) continue;
     if (!is_fit(id, chain) || loses_last_disk(instead_of, id, holders)) continue;
     if (node.has_room()) return std::nullopt;
-    for (const node_id& to : holders) {
-      if (!nodes_.at(to).has_room()) continue;
-      for (const std::size_t displaced : node.chains) {
-        const std::vector<node_id> others = others_than(id, displaced);
-        if (chains_.at(displaced).is_moving || std::ranges::count(others, to) != 0) continue;
-        if (!is_fit(to, displaced) || loses_last_disk(id, to, others)) continue;
-        const std::tuple cost{in_zone_of(id, holders), in_zone_of(to, others), displaced, id, to};
-        if (!best || cost < *best) best = cost;
-      }
+    if (!node.is_busy()) full.push_back(id);
+  }
+  std::ranges::sort(full, {}, [&](const node_id& each) { return std::pair{in_zone_of(each, holders), each}; });
+  for (const node_id& each : full) {
+    if (auto next = displace(each, instead_of)) return next;
+  }
+  return std::nullopt;
+}
+
+/// Moves any chain away from a node. It avoids those that need a move of their own, or would crowd a zone.
+std::optional<planned_move> placement::displace(const node_id& from, const node_id& leaving) const {
+  std::optional<planned_move> best;
+  std::pair<bool, std::size_t> least_cost;
+  for (const std::size_t chain : nodes_.at(from).chains) {
+    if (chains_.at(chain).is_moving) continue;
+    const std::vector<node_id> others = others_than(from, chain);
+    const auto to = best_partner(chain, others, from);
+    if (!to || !is_fit(*to, chain) || loses_last_disk(from, *to, others)) continue;
+    const bool needs_move = others.size() + 1 < table_.cluster.copies || std::ranges::count(others, leaving) != 0;
+    const std::pair cost{needs_move, in_zone_of(*to, others)};
+    if (auto next = move(chain, from, *to); next && (!best || cost < least_cost)) {
+      best = std::move(next);
+      least_cost = cost;
     }
   }
-  if (!best) return std::nullopt;
-  const auto& [crowd, displaced_crowd, displaced, from, to] = *best;
-  return move(displaced, from, to);
+  return best;
 }
 
 /// Wants a replica again that was being handed over. Its node is busy for as long as it waits for the absent one.

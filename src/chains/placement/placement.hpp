@@ -83,6 +83,7 @@ private:
   [[nodiscard]] std::optional<node_id> best_partner(std::size_t chain, const std::vector<node_id>& others,
                                                     const node_id& instead_of, bool is_urgent = false) const;
   [[nodiscard]] std::optional<planned_move> make_room(std::size_t chain, const node_id& instead_of) const;
+  [[nodiscard]] std::optional<planned_move> displace(const node_id& from, const node_id& leaving) const;
   [[nodiscard]] std::optional<planned_move> keep_replica(std::size_t chain, const node_id& absent) const;
   [[nodiscard]] std::optional<planned_move> move(std::size_t chain, const node_id& from, const node_id& to) const;
   [[nodiscard]] std::vector<node_id> with_best_head(std::vector<node_id> nodes) const;
