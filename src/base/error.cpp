@@ -100,7 +100,7 @@ const char* describe(errc code) noexcept {
              "names the cause";
     case errc::connected_to_itself: return "the connection leads back to the object that opened it";
     case errc::certificate_expired:
-      return "a certificate has expired or is not valid yet: renew it, or correct the clocks of both machines";
+      return "a certificate has expired or is not valid yet: renew it, or correct the clocks of both hosts";
     case errc::untrusted_certificate:
       return "an unknown authority signed the certificate of one end, or only one end has a certificate: give both the "
              "certificates of all authorities";

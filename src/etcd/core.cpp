@@ -197,7 +197,7 @@ chains::table_reply core::failure_reply(const call& which) const {
     if (each.open != 0 && which.kind == call_kind::write) error = errc::outcome_unknown;
   }
   const std::string problem = join_by_member(endpoints_, problems);
-  return {error, problem.empty() ? "the time ran out before etcd was asked. Check the load of this machine" : problem};
+  return {error, problem.empty() ? "the time ran out before etcd was asked. Check the load of this host" : problem};
 }
 
 bool core::is_full(std::size_t member) const noexcept {

@@ -39,7 +39,7 @@ constexpr std::array member_rows{std::to_array<detail::metric_row<counters>>({
     {"membership.suspicions", &counters::suspicions, "Suspicions that began at this node"},
     {"membership.refutations", &counters::refutations, "False claims about this node that it refuted"},
     {"membership.failures_declared", &counters::failures_declared, "Members that this node declared failed"},
-    {"membership.pauses_noticed", &counters::pauses_noticed, "Pauses of this process or machine"},
+    {"membership.pauses_noticed", &counters::pauses_noticed, "Pauses of this process or host"},
     {"membership.gossips_sent", &counters::gossips_sent, "Gossip datagrams sent"},
     {"membership.group_datagrams_sent", &counters::group_datagrams_sent, "Datagrams sent to config::group"},
     {"membership.push_pulls", &counters::push_pulls, "Exchanges of whole views that this node began"},

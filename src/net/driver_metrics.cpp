@@ -49,7 +49,7 @@ constexpr std::array stream_rows{std::to_array<detail::metric_row<stream_counter
     {"stream_connect_failures", &stream_counters::connect_failures, "Attempts to connect that failed"},
     {"stream_connect_timeouts", &stream_counters::connect_timeouts, "Attempts to connect that timed out"},
     {"streams_not_opened", &stream_counters::not_opened,
-     "Attempts to connect that failed because this machine lacked resources"},
+     "Attempts to connect that failed because this host lacked resources"},
 })};
 
 }  // namespace

@@ -18,16 +18,16 @@ std::string_view remedy_for(std::error_code error) noexcept {
   if (plain.category() != std::system_category()) return {};
   switch (plain.value()) {
     case EMFILE: return "this process is out of file descriptors: raise its limit (ulimit -n)";
-    case ENFILE: return "this machine is out of file descriptors: raise fs.file-max";
+    case ENFILE: return "this host is out of file descriptors: raise fs.file-max";
     case ENOBUFS:
     case ENOMEM: return "there is no memory for another connection";
     case EADDRNOTAVAIL:
-      return "this machine has no address of that kind (IPv4 or IPv6), or no free port: add an address, or widen "
+      return "this host has no address of that kind (IPv4 or IPv6), or no free port: add an address, or widen "
              "net.ipv4.ip_local_port_range";
-    case ENETDOWN: return "a network interface of this machine is down";
-    case ENETUNREACH: return "this machine has no route there: check its interfaces and routes";
+    case ENETDOWN: return "a network interface of this host is down";
+    case ENETUNREACH: return "this host has no route there: check its interfaces and routes";
     case EPERM:
-    case EACCES: return "this machine forbids it: check its firewall, and the rights of this process";
+    case EACCES: return "this host forbids it: check its firewall, and the rights of this process";
     default: return {};
   }
 }

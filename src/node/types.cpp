@@ -69,10 +69,9 @@ setting_problem problem_of_addresses(const node_config& config) {
     const std::string_view setting = config.relay ? "relay" : "remote_links";
     const std::string option{setting};
     if (!config.discover)
-      return {setting,
-              option +
-                  " is set, but discovery does not use the links of this machine; set discover (artillery agent: "
-                  "add --provider links)"};
+      return {setting, option +
+                           " is set, but discovery does not use the links of this host; set discover (artillery agent: "
+                           "add --provider links)"};
     if (config.bind.is_loopback())
       return {setting, option + " is set, but discovery uses only loopback, since bind is " + to_string(config.bind) +
                            "; bind to an address in one of the networks"};

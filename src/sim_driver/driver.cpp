@@ -121,7 +121,7 @@ private:
     if (const auto error = open_file(found)) return error;
     if (const auto error = open_both(config_.bind)) {
       return refuse(error, "cannot listen on " + to_string(config_.bind) + ": " + error.message() +
-                               ". Set driver_config::bind to a free port on an address of this machine");
+                               ". Set driver_config::bind to a free port on an address of this host");
     }
     {
       const std::lock_guard lock{bound_guard_};

@@ -172,11 +172,11 @@ TEST_CASE("a node that reaches no other node of its chain is told to check its o
                                                host(3, 3000, member_state::failed)};
   const std::string at_replica = explain_lost_majority(chain, seen(others));
   CHECK_THAT(at_replica, Catch::StartsWith("this node reaches no other node of its chain") &&
-                             Catch::Contains("check the network of this machine") && Catch::Contains("--force"));
+                             Catch::Contains("check the network of this host") && Catch::Contains("--force"));
   std::vector<membership::member> all = others;
   all.push_back(host(1, 1000, member_state::failed));
   const std::string at_client = explain_lost_majority(chain, chain_lives{all, {id(9), 0}});
-  CHECK_THAT(at_client, Catch::Contains("check the network of this machine") && !Catch::Contains("--force"));
+  CHECK_THAT(at_client, Catch::Contains("check the network of this host") && !Catch::Contains("--force"));
 }
 
 TEST_CASE("the role of an earlier process of a node is not that of the present one", "[node][lives]") {

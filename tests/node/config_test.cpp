@@ -89,7 +89,7 @@ TEST_CASE("an invalid node option is reported with its value and the allowed val
           c.bind = endpoint::v4(10, 0, 0, 2, 0);
           c.relay = true;
           c.discover = false;
-        }).starts_with("relay is set, but discovery does not use the links of this machine; set discover"));
+        }).starts_with("relay is set, but discovery does not use the links of this host; set discover"));
   CHECK(problem([](node_config& c) { c.discovery_port = 0; }) ==
         "discovery_port is 0; 1 to 65535 are allowed, the same one at all nodes");
   CHECK(problem([](node_config& c) { c.discovery_providers = {nullptr}; }) ==

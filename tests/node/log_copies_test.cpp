@@ -159,7 +159,7 @@ TEST_CASE("a node whose machine is not complete for a moment neither leaves nor 
 TEST_CASE("a chain is forced without a complete machine only on request", "[node][machine]") {
   chain_with_log all;
   all.facts.replica.machine = machine_state::absent;
-  CHECK(explain_silent_voters({all.settings, all.facts, all.out}).ends_with("has no complete machine"));
+  CHECK(explain_silent_voters({all.settings, all.facts, all.out}).ends_with("has no complete state machine"));
   all.forcing.begin({.call = 7});
   all.update();
   CHECK(all.out.results.at(0).error == errc::machine_failed);

@@ -195,7 +195,7 @@ TEST_CASE("a divergence is reported until the machine is replaced", "[log][sim]"
   log_scene scene{log_kind::on_disk};
   scene.at(2).ailments.diverges = true;
   scene.write(0, 7);
-  for (std::size_t i = 0; i < 3; ++i) scene.await_problem(i, "after entry 7, the state of this machine differs");
+  for (std::size_t i = 0; i < 3; ++i) scene.await_problem(i, "after entry 7, this state machine differs");
   scene.cluster.kill(scene.at(2), false);
   scene.at(2).ailments = {};
   scene.disk(2) = {};

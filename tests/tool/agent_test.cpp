@@ -517,7 +517,7 @@ TEST_CASE("an agent exits with a clear error if its port is in use or its addres
   words.insert(words.end(), {"--bind", "192.0.2.1", "--insecure"});
   const finished foreign = tests::run_command(agent.scratch(), words);
   CHECK(foreign.code == 1);
-  CHECK_THAT(foreign.err, Catch::Contains("no interface of this machine has the address"));
+  CHECK_THAT(foreign.err, Catch::Contains("no interface of this host has the address"));
   CHECK_THAT(foreign.err, Catch::Contains("warning: --insecure"));
 }
 

@@ -182,7 +182,7 @@ TEST_CASE("a port that another program does not share is an error with a remedy"
   for (const char* command : {"seek", "discover"}) {
     const finished refused = tests::run_command(scratch, {command, "db", "--interface", "lo", "--port", port});
     CHECK(refused.code == 1);
-    CHECK_THAT(refused.err, Catch::Contains("choose another port on all machines (--discovery-port)"));
+    CHECK_THAT(refused.err, Catch::Contains("choose another port on all hosts (--discovery-port)"));
   }
 }
 

@@ -73,7 +73,7 @@ int main(int count, char** words) {
   std::string directory = default_directory();
   std::string program;
   CLI::App app{
-      "Runs three agents on this machine that find each other and replicate files. Kills and restarts the head and the "
+      "Runs three agents on this host that find each other and replicate files. Kills and restarts the head and the "
       "tail of the chain.",
       "artillery_demo"};
   app.add_option("DIR", directory, "Directory whose files are replicated")->type_name("DIR")->default_str(directory);

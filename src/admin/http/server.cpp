@@ -256,7 +256,7 @@ void server::running::route(const client& from, const request& asked) {
   if (is_on_loopback_ && !is_local_host(asked.host))
     return from->respond({.status = 403,
                           .body = "the header Host must be localhost or a numeric address, since this agent serves "
-                                  "only its own machine. Let a proxy send Host: localhost\n"});
+                                  "only its own host. Let a proxy send Host: localhost\n"});
   if (!asked.reads) return from->respond({.status = 405, .body = "nothing can be changed here: use GET\n"});
   if (asked.path == "/healthz") {
     const unsigned silent = silent_seconds_;

@@ -46,7 +46,7 @@ std::string problem_of(const artillery::cut_off_member& one, std::uint8_t used) 
   if (one.why == cause::lacks_key)
     return name + (down ? " is down, and" : "") + " does not have the key " + key + ". " +
            (down ? "Start its agent, copy" : "Copy") +
-           " the file of the key to that machine, and run there: artillery key install FILE" + forget;
+           " the file of the key to that host, and run there: artillery key install FILE" + forget;
   return name + (down ? " is down, and used the key " : " still uses the key ") + key +
          (down ? " until then. Start it, so that it follows the others"
                : ". Wait until it follows, or run: artillery key use " + key_id_text(used)) +

@@ -267,7 +267,7 @@ std::vector<interface> links::usable_interfaces() {
   }
   if (usable.size() > networks_max) {
     if (!std::exchange(has_too_many_, true))
-      driver_.log(log_level::warning, "this machine is in " + std::to_string(usable.size()) +
+      driver_.log(log_level::warning, "this host is in " + std::to_string(usable.size()) +
                                           " networks. Discovery uses " + std::to_string(networks_max) +
                                           " of them, first those with the default route: choose others with "
                                           "`interfaces`.");

@@ -166,7 +166,7 @@ private:
       if (const auto self = weak.lock(); self && self->context_) self->follow_addresses();
     };
     watch_ = net::interface_watch::start(net::strand{context_->executor}, changed, error);
-    if (error) context_->log(log_level::warning, "new addresses of this machine may be missed: " + error.message());
+    if (error) context_->log(log_level::warning, "new addresses of this host may be missed: " + error.message());
   }
 
   /// Each address of this machine is a node of its own. The one at a new address knows no others, and the services of

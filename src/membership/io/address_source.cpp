@@ -48,33 +48,33 @@ std::string explain_no_address(bool with_v6, const std::string& interface) {
   std::error_code ignored;
   const std::vector<net::network_interface> all = net::list_interfaces(ignored);
   const auto is_it = [&](const net::network_interface& one) { return one.name == interface; };
-  const std::string later = ": other machines reach this node when there is one";
+  const std::string later = ": other hosts reach this node when there is one";
   if (!interface.empty() && std::none_of(all.begin(), all.end(), is_it)) {
     std::string names;
     for (const net::network_interface& one : all) names += (names.empty() ? "" : ", ") + one.name;
     return "there is no network interface " + interface + " (there are " + names + ")" + later;
   }
-  const std::string where = interface.empty() ? "this machine" : "the interface " + interface;
+  const std::string where = interface.empty() ? "this host" : "the interface " + interface;
   const bool has_v6 = !with_v6 && !machine_addresses(true, interface).front().is_loopback();
   if (has_v6) return where + " has only IPv6 addresses, and this node uses only IPv4: set `bind` to [::] to use both";
-  return where + " has no address for other machines: they reach this node when there is one";
+  return where + " has no address for other hosts: they reach this node when there is one";
 }
 
 /// Explains why other members may not reach this node, which they see at the address `seen` of a router.
 std::string explain_translation(const endpoint& seen, const endpoint& published, std::uint16_t port) {
   std::string text = "other members see this node at " + to_string(seen) +
-                     ", which is not an address of this machine: a router translates addresses (NAT). ";
+                     ", which is not an address of this host: a router translates addresses (NAT). ";
   text += seen == published ? "The node now advertises that address, but members may reach it there only by UDP, and "
                               "only while it sends to them. "
                             : "Members may not reach it at " + to_string(published) + ". ";
   return text + "Forward port " + std::to_string(port) +
-         " (UDP and TCP) from the router to this machine, and set `advertise` to the router's address and port";
+         " (UDP and TCP) from the router to this host, and set `advertise` to the router's address and port";
 }
 
 /// Explains why other members may not reach this node at the configured address.
 std::string explain_wrong_address(const endpoint& seen, const endpoint& published) {
   return "other members suspect this node. They see it at " + to_string(seen) + ", but it advertises " +
-         to_string(published) + ", as configured. Correct `advertise`, or forward the port there to this machine";
+         to_string(published) + ", as configured. Correct `advertise`, or forward the port there to this host";
 }
 
 }  // namespace
@@ -109,9 +109,9 @@ std::vector<endpoint> address_source::candidates() {
   std::vector<endpoint> own = own_addresses();
   const bool is_offline = network_.datagrams_bound().is_any() && own.front().is_loopback();
   if (std::exchange(is_offline_, is_offline) != is_offline) {
-    network_.log(log_level::warning,
-                 is_offline ? explain_no_address(network_.datagrams_bound().is_v6(), interface_)
-                            : "this node now has an address for other machines: " + to_string(own.front()));
+    network_.log(log_level::warning, is_offline
+                                         ? explain_no_address(network_.datagrams_bound().is_v6(), interface_)
+                                         : "this node now has an address for other hosts: " + to_string(own.front()));
   }
   return own;
 }
@@ -125,10 +125,10 @@ bool address_source::check_bound_address() {
   if (is_there && lost_address_.empty()) return false;  // at the start
   lost_address_ = is_there ? std::string{}
                            : "this node listens at " + to_string(bound) +
-                                 ", but this machine no longer has that address, so other members do not reach the "
-                                 "node. Give the machine that address again, or start the node again with another "
+                                 ", but this host no longer has that address, so other members do not reach the "
+                                 "node. Give the host that address again, or start the node again with another "
                                  "one. A node that is bound to 0.0.0.0 follows such changes";
-  if (is_there) network_.log(log_level::warning, "this machine has the address of this node again");
+  if (is_there) network_.log(log_level::warning, "this host has the address of this node again");
   if (!is_there) network_.log(log_level::warning, lost_address_);
   return true;
 }

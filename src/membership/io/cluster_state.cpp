@@ -429,7 +429,7 @@ void cluster::state::watch_addresses() {
         if (const auto self = weak.lock()) static_cast<state&>(*self).choose_address();
       },
       error);
-  if (error) log(log_level::warning, "cannot detect changes of this machine's addresses: " + error.message());
+  if (error) log(log_level::warning, "cannot detect changes of this host's addresses: " + error.message());
 }
 
 void cluster::state::set_advertise(const endpoint& at) {

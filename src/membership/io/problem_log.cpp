@@ -63,8 +63,8 @@ void problem_log::log_unconfirmed(std::size_t present) const {
 
 void problem_log::check_seed(const endpoint& at, seed_kind kind, const endpoint& bind) {
   if (bind.is_loopback() && !at.is_loopback() && !std::exchange(is_confined_, true)) {
-    warn("this node is bound to loopback, so members on other machines, such as the seed " + to_string(at) +
-         ", cannot reach it: set `bind` to an address of this machine");
+    warn("this node is bound to loopback, so members on other hosts, such as the seed " + to_string(at) +
+         ", cannot reach it: set `bind` to an address of this host");
   }
   const bool takes_both = bind.is_v6() && bind.is_any();
   if (kind == seed_kind::given && !takes_both && at.is_v6() != bind.is_v6()) {
@@ -100,7 +100,7 @@ void problem_log::log_conflict(const conflict& what) {
       "two running processes have the node id " + to_string(what.first.id) + ", at " + to_string(what.first.at) +
       " and " + to_string(what.second.at) + ". The other members list only one of them, at present " +
       to_string(what.second.at) +
-      ". Give one of the two its own id: if a machine or an agent's directory was copied, start the copy "
+      ". Give one of the two its own id: if a host or an agent's directory was copied, start the copy "
       "with an empty directory";
   const auto [one, other] = std::minmax({to_string(what.first.at), to_string(what.second.at)});
   if (conflicts_logged_.size() >= conflicts_logged_max) conflicts_logged_.clear();
@@ -132,7 +132,7 @@ void problem_log::log_path(const path_news& what, const endpoint& own) const {
   const std::string whom = what.who ? what.who->name + " at " + to_string(what.who->at) : "all other members";
   const std::string between = "between this node, " + to_string(own) + ", and " + whom;
   const std::string both_ends =
-      std::to_string(own.port()) + " of this machine" +
+      std::to_string(own.port()) + " of this host" +
       (what.who ? " and to port " + std::to_string(what.who->at.port()) + " of the other" : "");
   if (what.what == transport::tcp) {
     const std::string path = "from this node, " + to_string(own) + ", to " + whom;
@@ -140,7 +140,7 @@ void problem_log::log_path(const path_news& what, const endpoint& own) const {
     return warn("no TCP connections open " + path + ", but UDP passes. Reliable messages do not pass" +
                 (what.who ? ", and large events only through other members" : ", nor do large events") +
                 ". Allow TCP to " +
-                (what.who ? "port " + std::to_string(what.who->at.port()) + " of that machine" : "their ports") +
+                (what.who ? "port " + std::to_string(what.who->at.port()) + " of that host" : "their ports") +
                 " in the firewalls, and forward it if a router translates addresses");
   }
   if (what.passes) return warn("UDP passes again " + between);

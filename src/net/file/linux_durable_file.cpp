@@ -244,7 +244,7 @@ std::string_view remedy_for_disk(std::error_code error) noexcept {
   using std::errc;
   if (is_disk_full(error)) return "free space there (df), or inodes (df -i), or raise this user's quota";
   if (error == errc::too_many_files_open) return "this process is out of file descriptors: raise its limit (ulimit -n)";
-  if (error == errc::too_many_files_open_in_system) return "this machine is out of file descriptors: raise fs.file-max";
+  if (error == errc::too_many_files_open_in_system) return "this host is out of file descriptors: raise fs.file-max";
   if (error == errc::permission_denied || error == errc::operation_not_permitted)
     return "give this process the right to write there, also to the files in it: a start as another user, such as "
            "root, leaves files that belong to that user (chown -R)";

@@ -274,12 +274,12 @@ std::string explain_relayed_votes(const node_id& voter, const node_step& step) {
          ", so their votes on the chain go through the connections of membership. Let firewalls pass UDP to the "
          "replication port of both nodes (here: " +
          std::to_string(step.facts.voter_at.port()) +
-         "). If they already do, one of the two machines stalls: check their load and memory";
+         "). If they already do, one of the two hosts stalls: check their load and memory";
 }
 
 std::string explain_unknown_key(std::uint8_t id) {
   return "other nodes use the key " + key_id_text(id) +
-         ", which this node does not have. Copy its file to this machine, and install it: artillery key install FILE";
+         ", which this node does not have. Copy its file to this host, and install it: artillery key install FILE";
 }
 
 }  // namespace artillery::detail

@@ -115,12 +115,11 @@ std::string explain_lost_majority(const replication::view& chain, const chain_li
            describe_failed_voters(chain, lives);
   if (chain.chain == replication::root_chain)
     return "no majority of the root's voters is available" + describe_lost_votes(chain, lives) +
-           (is_cut_off(chain, lives) ? ". Check the network of this machine" : "") +
-           ". Only if they are lost for good" + std::string{lives.uses_keys() ? but_not_keys : ""} + ", " +
-           std::string{rebuild_advice};
+           (is_cut_off(chain, lives) ? ". Check the network of this host" : "") + ". Only if they are lost for good" +
+           std::string{lives.uses_keys() ? but_not_keys : ""} + ", " + std::string{rebuild_advice};
   if (is_cut_off(chain, lives)) {
     std::string text = "this node reaches no other node of its chain, so " + unanswered +
-                       " here: check the network of this machine. If that works, start " + lives.names_of(gone) +
+                       " here: check the network of this host. If that works, start " + lives.names_of(gone) +
                        " again, with the same " + verb(gone, "directory", "directories");
     const bool has_copy = !lacks_copy && std::any_of(chain.replicas.begin(), chain.replicas.end(),
                                                      [&](const auto& each) { return lives.is_own(each.id.node); });

@@ -17,7 +17,7 @@ namespace artillery::detail {
 [[nodiscard]] std::string explain_votes_without_directory(const replication::view& chain, const chain_lives& lives);
 /// Condition in advice to force a new chain, if the cluster uses keys.
 inline constexpr std::string_view but_not_keys =
-    ", and do not merely lack the cluster's key (see `artillery key show FILE` at their machines)";
+    ", and do not merely lack the cluster's key (see `artillery key show FILE` at their hosts)";
 
 /// Names the voters that are away, and says what to do.
 [[nodiscard]] std::string describe_lost_votes(const replication::view& chain, const chain_lives& lives);

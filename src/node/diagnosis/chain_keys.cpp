@@ -27,13 +27,13 @@ std::string explain(const missing_key& key, const std::string& who, bool is_here
   const std::string refused =
       key.is_apart ? std::string{"some refuse "} + (is_one ? "its" : "their") + " messages"
                    : std::string{is_one ? "it is" : "they are"} + " cut off when the others retire the old key";
-  const std::string machine = is_here ? "this machine" : is_one ? "its machine" : "their machines";
+  const std::string host = is_here ? "this host" : is_one ? "its host" : "their hosts";
   return who + (is_one ? " does" : " do") + " not have the key " + key_id_text(key.id) +
          ", which other nodes use, so " + refused +
          (is_here  ? ". Copy"
           : is_one ? ". If it is to take part, copy"
                    : ". If they are to take part, copy") +
-         " the file of that key to " + machine + ", and run " + (is_here ? "here" : "there") +
+         " the file of that key to " + host + ", and run " + (is_here ? "here" : "there") +
          ": artillery key install FILE";
 }
 
@@ -67,8 +67,8 @@ std::string explain_strangers(const chain_lives& lives) {
   const bool has_company = !lives.others().empty();
   if (hosts.begin()->first == 0)
     return text + "start the agent there with --key FILE (in a program: node_config::keys)";
-  return text + (has_company ? "copy the key file of this machine there, and run there: artillery key install FILE"
-                             : "copy the file of that key to this machine, and run here: artillery key install FILE");
+  return text + (has_company ? "copy the key file of this host there, and run there: artillery key install FILE"
+                             : "copy the file of that key to this host, and run here: artillery key install FILE");
 }
 
 }  // namespace

@@ -24,15 +24,15 @@ namespace artillery::detail {
 
 inline constexpr std::string_view last_log_leaves_notice =
     "this node leaves with a copy of the replicated log, and no other replica stays. Keep its directory and "
-    "its machine's data";
+    "its state machine's data";
 inline constexpr std::string_view last_log_stays_advice =
     "the node was not replaced: no other one has a complete copy of the replicated log. See the status of their logs, "
     "and try again";
 inline constexpr std::string_view force_needs_log_advice =
-    "no chain was forced: this node has no complete copy of the replicated log. Force it at a node whose machine is "
-    "complete, or restore a backup. force_options::older_copy accepts the loss";
+    "no chain was forced: this node has no complete copy of the replicated log. Force it at a node whose state machine "
+    "is complete, or restore a backup. force_options::older_copy accepts the loss";
 inline constexpr std::string_view forced_without_log_notice =
     "the new chain has no complete copy of the replicated log, so its older entries may be lost. Keep the directories "
-    "and the machines' data of the other nodes, or restore a backup";
+    "and the state machines' data of the other nodes, or restore a backup";
 
 }  // namespace artillery::detail

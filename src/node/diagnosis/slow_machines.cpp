@@ -35,8 +35,7 @@ std::string explain_slow_machine(const replica_figures& of, const std::string& n
   if (has_slow_syncs(of)) return "at " + name + ", the disk " + replication::describe_slow_disk(of.disk) + outlook;
   const auto late_ms = of.delay / std::chrono::milliseconds{1};
   return name + " is slow: it answers " + (late_ms == 0 ? "" : std::to_string(late_ms) + " ms ") +
-         "later than the fastest replica. Check the load, the memory, the network and the disk of that machine" +
-         outlook;
+         "later than the fastest replica. Check the load, the memory, the network and the disk of that host" + outlook;
 }
 
 std::vector<std::string> explain_slow_machines(const std::vector<replica_figures>& surveyed,

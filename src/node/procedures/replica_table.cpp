@@ -155,7 +155,7 @@ std::string replica_table::out_of_reach() const {
     if (wants_same_chain(one) && one.is_out_of_reach) names.push_back(name_with_id(one.name, one.who.id.node));
   }
   if (names.empty()) return {};
-  const std::string remedy = " to an address of its machine (artillery agent --bind)";
+  const std::string remedy = " to an address of its host (artillery agent --bind)";
   if (self_.who.at.is_loopback())
     return "this node is bound to loopback, so " + listed(names) + " cannot reach it: set its `bind`" + remedy;
   return listed(names) + (names.size() == 1 ? " is" : " are") + " bound to loopback, so this node cannot reach " +

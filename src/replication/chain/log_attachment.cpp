@@ -42,7 +42,7 @@ void log_attachment::check_restart(const ledger& data, const replica_step& step)
   if (state(data).value_or(machine_state::complete) == machine_state::complete) return;
   step.out.warn(
       "a restart of the chain was requested at this node, which has no complete copy of the replicated log. Its older "
-      "entries may be lost. Keep the directories and the machines' data of the other nodes, or restore a backup");
+      "entries may be lost. Keep the directories and the state machines' data of the other nodes, or restore a backup");
 }
 
 void log_attachment::poll(const ledger& data, const replica_step& step) {

@@ -4,7 +4,7 @@ namespace artillery::replication {
 
 std::string describe_slowed_writes(std::string_view learner) {
   return "writes are slowed, so that the new replica " + std::string{learner} +
-         " can catch up. If that takes too long, check the network and the load of its machine, or stop that node";
+         " can catch up. If that takes too long, check the network and the load of its host, or stop that node";
 }
 
 std::string describe_slow_disk(const disk_figures& disk) {

@@ -47,7 +47,7 @@ void disk_session::end_reading(const disk_problem& problem) {
   if (problem) return;
   if (net::is_in_memory(directory_)) {
     log_(log_level::warning, "the directory " + directory_ +
-                                 " is in memory, not on a disk: a restart of the machine removes the data in it. Use a "
+                                 " is in memory, not on a disk: a restart of the host removes the data in it. Use a "
                                  "directory on a disk");
   }
   if (disk_->found().torn_bytes != 0) {

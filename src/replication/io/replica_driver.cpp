@@ -290,7 +290,7 @@ void replica_driver::check_clock(const step_context& at) {
   front_.publish_lead(pauses_.lead());
   if (!doubts) return;
   post_weak([this] {  // not under the mutex
-    log(log_level::info, "the wall clock was set forward, or this machine was paused: requests a new lease");
+    log(log_level::info, "the wall clock was set forward, or this host was paused: requests a new lease");
   });
 }
 

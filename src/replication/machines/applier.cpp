@@ -25,9 +25,10 @@ void applier::flush(local_log& log, const log_step& step, const digest_demand& d
   const bool applies = running_ == machine_job::kind::apply;
   if (!step.is_due(progressed_at_ + (applies ? step.setup.config.apply_timeout : step.setup.config.snapshot_timeout)))
     return;
-  stall_ =
-      "the machine stalls after entry " + std::to_string(applied_) + ", and does not count until its call returns. " +
-      "If it hangs, restart this node. If it needs so long, raise " + (applies ? "apply_timeout" : "snapshot_timeout");
+  stall_ = "the state machine stalls after entry " + std::to_string(applied_) +
+           ", and does not count until its call returns. " +
+           "If it hangs, restart this node. If it needs so long, raise " +
+           (applies ? "apply_timeout" : "snapshot_timeout");
 }
 
 void applier::run(machine_job job, const log_step& step) {
@@ -113,7 +114,7 @@ void applier::note_verdict(std::uint64_t index, local_log& log) {
   was_emptied_ = false;
   log.distrust_snapshot();
   failure_ = "after entry " + std::to_string(index) +
-             ", the state of this machine differs from that of most replicas, so this node serves nothing. Nothing was "
+             ", this state machine differs from those of most replicas, so this node serves nothing. Nothing was "
              "erased. Check its data and its disk, that apply is deterministic, and that a changed digest has a new "
              "digest_version. Then start this node with an empty state machine: it loads a snapshot of another node. "
              "If you have corrected its state or its digest instead, stop it and remove the file "
@@ -312,7 +313,7 @@ void applier::note_load(std::uint64_t index, local_log& log, const log_step& ste
   digests_.clear();
   digested_at_.reset();
   if (std::exchange(outvoted_at_, 0) != 0) log.change(disk::set_verdict{});
-  step.out.report(log_level::info, "the machine has loaded a snapshot of entry " + std::to_string(index));
+  step.out.report(log_level::info, "the state machine has loaded a snapshot of entry " + std::to_string(index));
 }
 
 void applier::fail(const machine_result& result, local_log& log, time_point now) {
@@ -341,12 +342,13 @@ void applier::fail(const machine_result& result, local_log& log, time_point now)
   const bool recovers = result.of == machine_job::kind::recover;
   if (!recovers) {
     is_system_error_ = result.is_system_error;
-    cause_ = std::string{"the machine has failed "} + (applies ? "at" : "after") + " entry " + std::to_string(entry) +
-             ": " + result.problem;
+    cause_ = std::string{"the state machine has failed "} + (applies ? "at" : "after") + " entry " +
+             std::to_string(entry) + ": " + result.problem;
   }
-  failure_ = cause_ + (recovers ? "; then " + result.problem : "") +
-             ". It continues if recover_after_exception succeeds, or with a snapshot of another node. If all machines "
-             "keep failing, remove the cause or correct the program, and restart the nodes: the entries are kept";
+  failure_ =
+      cause_ + (recovers ? "; then " + result.problem : "") +
+      ". It continues if recover_after_exception succeeds, or with a snapshot of another node. If all state machines "
+      "keep failing, remove the cause or correct the program, and restart the nodes: the entries are kept";
 }
 
 std::uint64_t applier::lacks_snapshot(const log_step& step) const noexcept {

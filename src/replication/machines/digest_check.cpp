@@ -216,7 +216,7 @@ void digest_check::explain() {
   diverged_at_ = worst == nullptr ? 0 : worst->index;
   if (worst == nullptr) return problem_.clear();
   problem_ = (worst->index == 0 ? "before the first entry" : "after entry " + std::to_string(worst->index)) +
-             ", the state of this machine differs from that at " + to_string(worst->at);
+             ", this state machine differs from that at " + to_string(worst->at);
   if (is_refused_) problem_ += ", so this node serves nothing. Nothing was erased";
   if (worst->result == outcome::outvoted) {
     problem_ += ", which a majority has outvoted. This node is not affected: see the status of the log there";

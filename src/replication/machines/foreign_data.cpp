@@ -37,7 +37,7 @@ log_ending other_history(std::uint64_t index) {
 log_ending unknown_state(std::uint64_t index) {
   return refuse_foreign(machine_has_entries(index) +
                         "the node's directory has no files of a log, so they may be of another chain. Check that this "
-                        "is the directory that belongs to the machine");
+                        "is the directory that belongs to the state machine");
 }
 
 log_ending older_than_adoption(std::uint64_t index, std::uint64_t adopted_at) {
@@ -54,9 +54,9 @@ log_ending refused_adoption(const std::string& cause, bool is_marked) {
 }
 
 std::string unchecked_state(std::uint64_t index) {
-  return "the machine continues after entry " + std::to_string(index) +
+  return "the state machine continues after entry " + std::to_string(index) +
          ", but the log's files lack that entry, so only its index was checked. If the chain was forced or restored "
-         "since then, start this node with an empty machine";
+         "since then, start this node with an empty state machine";
 }
 
 }  // namespace artillery::replication::machines

@@ -88,7 +88,7 @@ job_failure damaged_snapshot(const files& folder, const std::string& name, const
   return {errc::damaged_data, "the snapshot " + folder.path_of(name) + " is cut, damaged or missing, and is not used" +
                                   (fault.empty() ? "" : ": " + fault) + ". Check the disk" +
                                   (is_root(name) ? ", and that nothing changes the files of a snapshot" : "") +
-                                  ". If no node has a complete machine, restore a backup"};
+                                  ". If no node has a complete state machine, restore a backup"};
 }
 
 }  // namespace artillery::replication::machines

@@ -88,7 +88,7 @@ void submissions::drop_answered() {
 void submissions::send(std::uint64_t count_max, const log_append& what, const log_step& step) {
   refuse_cut_entries(step);
   while (sendable() > 0 && step.is_due(sends_at_)) {
-    if (count_max == 0 && sent_.empty()) delay_ = "a slow machine holds the writers back: see log_status::others";
+    if (count_max == 0 && sent_.empty()) delay_ = "a slow state machine holds the writers back: see log_status::others";
     if (count_max <= sent_.entries() || !sent_.is_due(waiting_.size(), waiting_bytes_, step)) return;
     waiting_bytes_ -= sent_.send(waiting_, count_max - sent_.entries(), what, step).size;
   }
@@ -218,7 +218,7 @@ void submissions::expire(const std::string& problem, const log_step& step) {
     }
   };
   expire_in(placed_, {},
-            problem.empty() ? "the entry is appended, but this node's machine has not reached it yet" : problem);
+            problem.empty() ? "the entry is appended, but this node's state machine has not reached it yet" : problem);
   expire_in(held_, errc::outcome_unknown, few_copies_problem);
   const std::string silence = step.chain.epoch != 0 && step.chain.replicas.size() < step.chain.replicas_min
                                   ? "the chain has fewer replicas than replicas_min: start another node"

@@ -108,11 +108,11 @@ void put_window_row(bytes key, bytes value, record& into) {
 
 objection check_log_append(const machines::log_append& plan, const machines::window_bounds& bounds) {
   if (plan.log != 0 && plan.log != bounds.last.log) {
-    return {errc::foreign_data, "this node has entries of the log " + std::to_string(plan.log) +
-                                    ", but the chain has " +
-                                    (bounds.last.log == 0 ? "none" : "the log " + std::to_string(bounds.last.log)) +
-                                    ". Connect it to its own chain, or move the node's data and that of its machine "
-                                    "away. To continue with that machine's data, call async_adopt in a new cluster"};
+    return {errc::foreign_data,
+            "this node has entries of the log " + std::to_string(plan.log) + ", but the chain has " +
+                (bounds.last.log == 0 ? "none" : "the log " + std::to_string(bounds.last.log)) +
+                ". Connect it to its own chain, or move the node's data and that of its state machine "
+                "away. To continue with that state machine's data, call async_adopt in a new cluster"};
   }
   if (bounds.last.log != 0 && plan.has_machines != bounds.has_machines) {
     return {errc::invalid_configuration,

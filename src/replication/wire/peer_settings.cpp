@@ -99,12 +99,11 @@ std::string cause_and_remedy(const event& abandoned) {
     case copy_failure::older_release:
       return behind + ", and its older release takes no writes during a copy. Upgrade that node, or write less";
     case copy_failure::slow_disk: return behind + ", and its disk is slow, full or hangs. Check that disk";
-    case copy_failure::stalled:
-      return behind + " while it did not answer. Check that machine, its disk and the network";
+    case copy_failure::stalled: return behind + " while it did not answer. Check that host, its disk and the network";
     case copy_failure::none:
     case copy_failure::outrun: break;
   }
-  return behind + ", since the writes outran it. Write less, or give that node a faster network or machine";
+  return behind + ", since the writes outran it. Write less, or give that node a faster network or host";
 }
 
 }  // namespace
@@ -215,10 +214,10 @@ std::string explain(const event& what) {
   if (what.what == event::kind::replica_slow) {
     return who +
            " has fallen behind, so this replica proposes a chain without it. It returns by itself when it keeps up. "
-           "Check that it runs, and the disk, the load and the network of its machine";
+           "Check that it runs, and the disk, the load and the network of its host";
   }
   if (what.what == event::kind::replica_lagging)
-    return who + " keeps answering late: check the disk, the load and the network of its machine";
+    return who + " keeps answering late: check the disk, the load and the network of its host";
   if (what.what == event::kind::copy_abandoned) {
     return "the copy for " + who + " at " + to_string(what.at) + " was given up: " + cause_and_remedy(what) +
            ". The chain tries again by itself";

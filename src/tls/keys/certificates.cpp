@@ -177,7 +177,7 @@ void load(const certificate_files& files, SSL_CTX& context) {
   const bool is_over = ASN1_TIME_diff(&days, &seconds, nullptr, end) == 1 && (days < 0 || seconds < 0);  // null: now
   if (is_over)
     throw key_error{"the certificate in '" + files.certificate +
-                    "' has expired. Issue a new one, or correct the clock of this machine"};
+                    "' has expired. Issue a new one, or correct the clock of this host"};
 }
 
 void require_role(const certificate_files& files, const SSL_CTX& context, std::string_view purpose) {

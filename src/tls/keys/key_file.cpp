@@ -38,7 +38,7 @@ std::string octal(mode_t mode) {
 [[noreturn]] void refuse_to_open(const std::string& path, std::error_code error) {
   if (error == std::errc::no_such_file_or_directory)
     throw key_error{"there is no key file " + path +
-                    ". Copy it from another machine of the cluster, or make the first "
+                    ". Copy it from another host of the cluster, or make the first "
                     "one: artillery key generate " +
                     path};
   if (error == std::errc::permission_denied)
@@ -78,7 +78,7 @@ wiped_text read_private(int file, const std::string& path) {
   }
   if (size == 0)
     throw key_error{name_of_file(path) +
-                    " is empty. Copy it again from another machine of the cluster, or remove it and "
+                    " is empty. Copy it again from another host of the cluster, or remove it and "
                     "make a new one: artillery key generate " +
                     path};
   contents.text.resize(size);
@@ -156,7 +156,7 @@ void write_key_file(const std::string& path, std::string_view contents) {
   const int created = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
   if (created < 0 && errno == EEXIST)
     throw key_error{path +
-                    " exists already, and was not changed. Choose another name, or remove the file if no machine "
+                    " exists already, and was not changed. Choose another name, or remove the file if no host "
                     "uses its keys"};
   std::error_code error = created < 0 ? net::last_file_error() : std::error_code{};
   if (created >= 0) ::close(created);

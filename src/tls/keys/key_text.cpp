@@ -17,7 +17,7 @@ constexpr std::string_view spaces = " \t\r\v\f";
 constexpr std::string_view heading =
     "# Keys of an artillery cluster. Keep them secret: who has one can join, read and write. The first is in use.\n";
 constexpr std::string_view remedy =
-    ". Copy the file again from a machine where it works, or make a new one: artillery key generate FILE";
+    ". Copy the file again from a host where it works, or make a new one: artillery key generate FILE";
 
 /// Windows programs may write each character as two bytes, and begin files with a byte order mark.
 std::string plain_text(std::string_view text) {

@@ -20,7 +20,7 @@ within 30 is_at '10\.7\.0\.2:7946' || wrong "n2 is not listed at the address of 
 call advertise 10.9.0.2 --name n2 || wrong "the address of n2 cannot be changed"
 within 30 is_at '10\.9\.0\.2:7946' || wrong "n2 is not listed at its new address"
 ip -n "$prefix-h1" addr del 10.9.0.1/24 dev eth0
-names_loss() { grep -q 'this node listens at 10\.9\.0\.1:7946, but this machine no longer has that address' "$lab/n1.log"; }
+names_loss() { grep -q 'this node listens at 10\.9\.0\.1:7946, but this host no longer has that address' "$lab/n1.log"; }
 within 10 names_loss || wrong "n1 does not say that its machine has lost its address"
 # A misspelt interface may come later, so the log lists those that exist.
 agent h2 n3 --bind 0.0.0.0:7950 --advertise eht0

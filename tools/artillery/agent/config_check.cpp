@@ -21,7 +21,7 @@ exit_code run(const config_check_options& options) {
   for (const std::string& name : {read.bind_interface, read.advertise_interface}) {
     if (!name.empty() && !is_interface(name))
       output::print_message("warning: '" + name +
-                            "' is neither a numeric address nor a network interface of this machine (" +
+                            "' is neither a numeric address nor a network interface of this host (" +
                             interface_names() + "). The agent would wait for such an interface");
   }
   nlohmann::json settings = nlohmann::json::object();

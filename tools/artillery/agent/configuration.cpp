@@ -185,7 +185,7 @@ failure explain_end(const agent_options& options, const std::error_code& error) 
     text += "; another program uses the port. Choose another port or 0, and give each agent its own --dir";
   if (error == artillery::errc::directory_in_use)
     text += " " + options.directory + ". End that process, or choose another --dir";
-  if (error == std::errc::address_not_available) text += "; no interface of this machine has the address";
+  if (error == std::errc::address_not_available) text += "; no interface of this host has the address";
   if (error == artillery::errc::node_id_in_use)
     text += ". The log names the id. A copied --dir contains the id of the original: use an empty directory";
   const auto is_for_root = [](std::uint16_t port) { return port != 0 && port < 1024; };

@@ -48,8 +48,8 @@ CLI::Option* add_remote_link_option(CLI::App& app, std::vector<artillery::endpoi
   return app
       .add_option_function<std::vector<std::string>>(
           "--remote-link", take,
-          "Address of a machine that broadcasts do not reach, for example over a VPN: discovery also sends to it. "
-          "That machine needs this one's address, too; may be given several times")
+          "Address of a host that broadcasts do not reach, for example over a VPN: discovery also sends to it. "
+          "That host needs this one's address, too; may be given several times")
       ->type_name("ADDRESS[:PORT]")
       ->expected(1)
       ->take_all();
@@ -76,7 +76,7 @@ void add_discovery_options(CLI::App& app, discovery_options& options, const std:
       ->type_name("TEXT")
       ->default_str(options.cluster);
   add_parsed_option(app, port_names, options.port, parse_port, "1 to 65535",
-                    "UDP port for discovery by broadcast, the same on all machines")
+                    "UDP port for discovery by broadcast, the same on all hosts")
       ->type_name("PORT")
       ->default_str(std::to_string(options.port));
   app.add_option("--interface", options.interfaces,

@@ -17,20 +17,20 @@ namespace tool {
 namespace {
 
 constexpr const char* program_footer = R"(Examples:
-  artillery agent                              run an agent on this machine, with a chain of its own
+  artillery agent                              run an agent on this host, with a chain of its own
   artillery agent --name a --expect 3          run one of three agents that form a chain; call the others b and c
   artillery put greeting hello                 write an object; done when every replica holds it
   artillery get greeting --raw                 read the object (linearizable), and print only its value
   artillery scan jobs/                         list objects by prefix; `artillery changes` follows them
   artillery txn --if-absent a --put a 1        change objects together, if conditions hold
-  artillery lock nightly -- ./report.sh        run a program at one machine at a time
+  artillery lock nightly -- ./report.sh        run a program at one host at a time
   artillery members -o json                    list the members; `artillery watch` shows them live
   artillery query load --timeout 2s            send a query to all members; `artillery answer load 0.7` answers it
   artillery state put load 0.7                 share a value without a chain; `artillery state list` shows those of all
   artillery chain status                       show the replicas of the chain, in order
   artillery chain resize 3 --wait              grow or shrink the chain while it serves
   artillery drain db7                          with many chains (agent --chains), move all replicas away from a node
-  artillery key generate shop.key              make a key, with which agents on several machines can work together
+  artillery key generate shop.key              make a key, with which agents on several hosts can work together
   artillery backup shop.backup                 write all objects to a file; `artillery restore` founds a chain with it
   artillery bench                              measure throughput and latency of the chain
   artillery discover                           list services on the network; `artillery announce` offers one

@@ -34,7 +34,7 @@ Examples:
   };
   add_parsed_option(*advertise, "ADDRESS", options->address, parse,
                     "auto, a numeric address with or without a port, such as 192.0.2.7 or 192.0.2.7:7946, or a network "
-                    "interface of this machine that has an address, such as eth0 or eth0:7946",
+                    "interface of this host that has an address, such as eth0 or eth0:7946",
                     "New address, or the interface that has it; without a port, the agent's own port")
       ->required()
       ->type_name("ADDRESS[:PORT]");

@@ -30,7 +30,7 @@ Examples:
   artillery agent
   artillery agent --name a --expect 3
   artillery agent --name a --expect 3 --dir ~/.local/state/artillery/a       is the same node after a restart
-  artillery agent --bind 10.0.0.5:7946 --expect 3 --key shop.key             on three machines with the same key
+  artillery agent --bind 10.0.0.5:7946 --expect 3 --key shop.key             on three hosts with the same key
   artillery agent --chains 12 --expect 3 --dir data --tag zone=a             each agent holds a part of the data
   artillery agent --dir data --engine rocksdb                                for data larger than memory
   artillery agent --config agent.toml
@@ -109,9 +109,9 @@ bool is_guarded(const agent_options& options) {
 /// loopback.
 void require_interface(const std::string& option, const std::string& name, const agent_options& options) {
   if (name.empty() || is_guarded(options) || is_interface(name)) return;
-  throw CLI::ValidationError(option,
-                             "'" + name + "' is neither a numeric address nor a network interface of this machine (" +
-                                 interface_names() + "). To wait for an interface that comes later, add --key FILE");
+  throw CLI::ValidationError(
+      option, "'" + name + "' is neither a numeric address nor a network interface of this host (" + interface_names() +
+                  "). To wait for an interface that comes later, add --key FILE");
 }
 
 void add_where(CLI::App& app, agent_options& options) {
@@ -124,7 +124,7 @@ void add_where(CLI::App& app, agent_options& options) {
   add_parsed_option(
       app, "--bind", options.bind, parse_bind,
       "a numeric address with or without a port, such as 127.0.0.1, 10.0.0.5:7946 or [::1]:7946, or a "
-      "network interface of this machine, such as eth0 or eth0:7946",
+      "network interface of this host, such as eth0 or eth0:7946",
       "Address for membership, UDP and TCP, or the interface that has it; without a port, or with port 0, "
       "the agent takes a free one")
       ->type_name("ADDRESS[:PORT]")
@@ -140,7 +140,7 @@ void add_where(CLI::App& app, agent_options& options) {
   };
   add_parsed_option(app, "--advertise", options.advertise, parse_advertise,
                     "a numeric address with or without a port, such as 192.0.2.7 or 192.0.2.7:7946, or a network "
-                    "interface of this machine, such as eth0 or eth0:7946",
+                    "interface of this host, such as eth0 or eth0:7946",
                     "Address at which other agents reach this one, or the interface that has it. By default, the agent "
                     "uses the address at which the others see it")
       ->type_name("ADDRESS[:PORT]");
@@ -193,7 +193,7 @@ void add_finding(CLI::App& app, agent_options& options) {
       ->take_all();
   CLI::Option* remote_link = add_remote_link_option(app, options.remote_links);
   CLI::Option* relay = app.add_flag("--relay", options.relay,
-                                    "Forward discovery between the networks of this machine, so that their agents find "
+                                    "Forward discovery between the networks of this host, so that their agents find "
                                     "each other");
   app.add_flag_callback(
          "--no-discovery", [&options] { options.discover = false; },
@@ -275,7 +275,7 @@ void add_behaviour(CLI::App& app, agent_options& options, bool& preset_given) {
       ->type_name("SIZE")
       ->default_str("256M");
   app.add_flag("--in-memory", options.in_memory,
-               "Keep the objects in memory only; with --dir, they are also on this machine's disk");
+               "Keep the objects in memory only; with --dir, they are also on this host's disk");
   app.add_flag_callback(
       "--no-leases", [&options] { options.uses_leases = false; },
       "Bootstrap the chain without leases, the same at all its agents, for virtual machines that may be paused. Each "
@@ -356,13 +356,13 @@ void define_agent(CLI::App& app, std::optional<command>& chosen, bool has_read_f
       throw CLI::ValidationError("--bind", artillery::to_string(options->bind) +
                                                " is not a loopback address, so anyone who can reach the ports could "
                                                "join, read and write. Make a key with `artillery key generate FILE`, "
-                                               "copy the file to all machines of the cluster, and add --key FILE. To "
+                                               "copy the file to all hosts of the cluster, and add --key FILE. To "
                                                "go on without a key, add --insecure");
     if (options->redis && !options->redis->is_loopback() && !options->insecure)
       throw CLI::ValidationError("--redis", artillery::to_string(*options->redis) +
                                                 " is not a loopback address, and clients of Redis are neither "
                                                 "encrypted nor asked for a key: anyone who can reach the port could "
-                                                "read and write. For clients on another machine, run an agent there, "
+                                                "read and write. For clients on another host, run an agent there, "
                                                 "with --expect 0 and --redis 127.0.0.1");
     if (options->http && !options->http->is_loopback() && !is_guarded(*options))
       throw CLI::ValidationError("--http", artillery::to_string(*options->http) +

@@ -71,7 +71,7 @@ void announcement::report() const {
   std::string before;
   for (const auto& at : what.endpoints) {
     const std::string place =
-        at.is_any() ? " port " + std::to_string(at.port()) + " of this machine" : ' ' + artillery::to_string(at);
+        at.is_any() ? " port " + std::to_string(at.port()) + " of this host" : ' ' + artillery::to_string(at);
     if (place != std::exchange(before, place)) text += place;  // 0.0.0.0 and :: are the same to people
   }
   text = output::printable(text + ", instance " + artillery::to_string(instance_)) + '\n';
@@ -118,7 +118,7 @@ exit_code run_announce(const announce_options& options) {
 void add_service_options(CLI::App& app, discovery::service& what) {
   const auto parse_name = [](const std::string& text) { return text.empty() ? std::nullopt : std::optional{text}; };
   add_parsed_option(app, "--name", what.name, parse_name, "1 to 63 bytes",
-                    "Name for people, 1 to 63 bytes; by default the name of this machine")
+                    "Name for people, 1 to 63 bytes; by default the name of this host")
       ->type_name("TEXT");
   app.add_option("--protocol", what.protocol, "Protocol of the service, such as tcp, udp or http")
       ->type_name("TEXT")
@@ -129,7 +129,7 @@ void add_service_options(CLI::App& app, discovery::service& what) {
       if (!at || at->is_none())
         throw CLI::ValidationError("--address", "invalid address '" + text +
                                                     "': expected a numeric address, or a network interface of this "
-                                                    "machine, with a port, such as 10.0.0.5:8080 or eth0:8080");
+                                                    "host, with a port, such as 10.0.0.5:8080 or eth0:8080");
       what.endpoints.push_back(*at);
     }
   };
@@ -148,7 +148,7 @@ void add_service_options(CLI::App& app, discovery::service& what) {
            // Both, so that hosts which have only IPv6 find the service, too, and others reach it by IPv4.
            what.endpoints = {artillery::endpoint::v4(0, 0, 0, 0, *port), artillery::endpoint::v6({}, *port)};
          },
-         "Port of the service, at the addresses of this machine; takes the place of --address")
+         "Port of the service, at the addresses of this host; takes the place of --address")
       ->type_name("PORT")
       ->excludes(address);
   app.add_option_function<std::vector<std::string>>(
@@ -170,7 +170,7 @@ void add_service_options(CLI::App& app, discovery::service& what) {
       ->default_str("0");
   const auto parse_ttl = duration_between(discovery::service::ttl_min, discovery::service::ttl_max);
   add_parsed_option(app, "--ttl", what.ttl, parse_ttl, "1s to 1h, such as 10s, 5m",
-                    "How long others list the service after this machine has failed; by default about 36 s")
+                    "How long others list the service after this host has failed; by default about 36 s")
       ->type_name("DURATION");
 }
 

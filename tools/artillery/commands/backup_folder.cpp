@@ -37,7 +37,7 @@ std::vector<std::string> backups_in(const std::string& source) {
 
 std::string advice_after_restore(const artillery::chains::backup_set& made, const std::string& directory,
                                  std::size_t parts) {
-  return (parts == 1 ? "Now start" : "Restore the other parts at other machines. Then start") +
+  return (parts == 1 ? "Now start" : "Restore the other parts at other hosts. Then start") +
          (" an agent with --chains " + std::to_string(made.count) + " --dir " + directory) +
          (made.count == 1 ? " --authority etcd:URL" : "") +
          ". Start the agents with empty directories after the restored ones.\n";

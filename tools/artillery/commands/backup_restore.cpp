@@ -174,7 +174,7 @@ on one host only: the other agents start with empty directories, and copy the da
 and the old chain may not run in the same cluster.
 
 For many chains, FILE is the folder with all their files. --chains divides them into more. With --part, several
-machines each restore a share; one takes at most 16 chains. Start the restored agents first. If only one chain is
+hosts each restore a share; one takes at most 16 chains. Start the restored agents first. If only one chain is
 lost, use `artillery chain restore`.
 
 Examples:
@@ -198,7 +198,7 @@ Examples:
   restore
       ->add_option_function<std::string>(
           "--part", [options](const std::string& text) { read_part(text, options->chains); },
-          "The share of the chains that this machine restores, such as 2/3")
+          "The share of the chains that this host restores, such as 2/3")
       ->type_name("K/N")
       ->excludes(check);
   add_format_option(*restore, options->format);

@@ -50,7 +50,7 @@ void add_bench_report_command(CLI::App& bench, std::optional<command>& chosen) {
   CLI::App* report = bench.add_subcommand("report", "Compare result files, as tables or as one HTML page with plots");
   report->footer(
       R"(Reads the output of `artillery bench -o json`, or the JSON of Google Benchmark. Needs no agent. Warns if the files come
-from different machines, commits or settings.
+from different hosts, commits or settings.
 
 Examples:
   artillery bench report before.json after.json

@@ -50,7 +50,7 @@ exit_code write_new_key(const key_options& options) {
   const json keys = keys_json(*make_keys(contents));
   output::print(options.common.format, {{"file", options.file}, {"keys", keys}},
                 "wrote the key " + ids_text(keys) + " to " + output::printable(options.file) +
-                    ". Copy the file to each machine of the cluster. If the agents run with another key, run there: "
+                    ". Copy the file to each host of the cluster. If the agents run with another key, run there: "
                     "artillery key install FILE. Otherwise start them with --key FILE\n");
   return exit_code::done;
 }
@@ -141,10 +141,10 @@ exit_code run_key(const key_options& options) {
 constexpr const char* key_footer =
     R"(All agents of a cluster need the same key. To replace it while they run:
 
-  artillery key generate new.key        at one machine; copy the file to all others
-  artillery key install new.key         at each machine
-  artillery key use 3f                  at one machine; 3f is the id that the commands above print
-  artillery key retire c1               at each machine; c1 is the id of the old key
+  artillery key generate new.key        at one host; copy the file to all others
+  artillery key install new.key         at each host
+  artillery key use 3f                  at one host; 3f is the id that the commands above print
+  artillery key retire c1               at each host; c1 is the id of the old key
 
 Each command can be repeated. `artillery key list` shows which members have and use which keys. `use` and `retire`
 refuse to lock out a running member or a replica. They warn about other members that are asleep or have failed.)";

@@ -70,7 +70,7 @@ exit_code discovery_run::run(event_handler take) {
     std::string text = "discovery cannot run: " + error.message();
     if (error == std::errc::address_in_use)
       text += "; another program uses UDP port " + std::to_string(options_.port) +
-              " without sharing it. End it, or choose another port on all machines (--discovery-port)";
+              " without sharing it. End it, or choose another port on all hosts (--discovery-port)";
     failure_.emplace(exit_code::failed, text);
     context_.stop();
   });

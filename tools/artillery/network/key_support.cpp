@@ -36,7 +36,7 @@ void require_path(const std::string& path) {
     return;
   }
   throw failure{exit_code::wrong_use,
-                "expected the path of a key file, not the key itself, which other users of this machine can now read. "
+                "expected the path of a key file, not the key itself, which other users of this host can now read. "
                 "Make another key: artillery key generate FILE"};
 }
 

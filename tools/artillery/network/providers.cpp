@@ -41,7 +41,7 @@ struct provider_kind {
 };
 
 constexpr std::array kinds{
-    provider_kind{"links", "", "broadcast on the networks of this machine", nullptr},
+    provider_kind{"links", "", "broadcast on the networks of this host", nullptr},
     provider_kind{"mdns", "", "multicast DNS: services of Avahi, Bonjour, printers and phones, and to them",
                   [](const std::string&, const interface_list& interfaces) {
                     mdns_options options;
@@ -74,7 +74,7 @@ constexpr std::array kinds{
                     return make_dht_provider(std::move(options));
                   }},
 #endif
-    provider_kind{"directory", "DIR", "files in a directory that all machines share, such as a network drive",
+    provider_kind{"directory", "DIR", "files in a directory that all hosts share, such as a network drive",
                   [](const std::string& path, const interface_list&) { return make_directory_provider(path); }},
 };
 

@@ -15,7 +15,7 @@ namespace {
 
 constexpr const char* introduction =
     "An agent is a process that finds the other agents of its cluster, tracks which of them are alive, and replicates "
-    "objects to some of them. `artillery agent` runs one. The other commands talk to an agent on the same machine over "
+    "objects to some of them. `artillery agent` runs one. The other commands talk to an agent on the same host over "
     "a Unix socket, except `discover`, `announce` and `seek`, which need no agent.";
 
 constexpr const char* files = R"(  $XDG_RUNTIME_DIR/artillery/NAME@CLUSTER.sock    Socket of an agent.

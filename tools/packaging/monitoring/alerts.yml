@@ -148,7 +148,7 @@ groups:
         expr: max by (cluster) (increase(artillery_replication_views_total[30m])) > 30
         labels: {severity: warning}
         annotations:
-          summary: "The chain of {{ $labels.cluster }} changes often. Look for an overloaded machine or a lossy network."
+          summary: "The chain of {{ $labels.cluster }} changes often. Look for an overloaded host or a lossy network."
 
       - alert: ArtilleryOperationsFail
         expr: >

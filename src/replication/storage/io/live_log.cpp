@@ -141,7 +141,7 @@ std::string explain_gap(const log_batch& found, const std::string& path) {
   if (found.gap == log_gap::diverged) return start + "it has writes that the chain never committed";
   if (found.gap == log_gap::compacted) return start + "the log in " + path + " no longer has the writes that it missed";
   return start + "the log in " + path + (found.error ? " cannot be read: " + found.error.message() : " is damaged") +
-         ". Check this machine's disk";
+         ". Check this host's disk";
 }
 
 }  // namespace artillery::replication

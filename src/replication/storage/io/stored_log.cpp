@@ -100,7 +100,7 @@ disk_problem stored_log::read(const std::string& path, const backup_progress& on
     data_ = *std::move(found);
   } catch (const std::bad_alloc&) {
     return {std::make_error_code(std::errc::not_enough_memory),
-            "the data in " + path + " needs more memory than this process can get. Use a machine with more memory"};
+            "the data in " + path + " needs more memory than this process can get. Use a host with more memory"};
   }
   path_ = path;
   chain_ = reader.end().newest.chain;
