@@ -138,6 +138,8 @@ constexpr auto known_settings = std::to_array<setting>({
        all.node.beat_min = std::chrono::milliseconds{number_in<std::uint32_t>(text)}; }},
     {"value_size_max",
      [](settings& all, std::string_view text) { all.node.value_size_max = number_in<std::size_t>(text); }},
+    {"large_value_size_max",
+     [](settings& all, std::string_view text) { all.node.large_value_size_max = number_in<std::uint64_t>(text); }},
     {"clients_max", [](settings& all, std::string_view text) { all.node.clients_max = number_in<std::size_t>(text); }},
     {"store_bytes_max",
      [](settings& all, std::string_view text) { all.node.store_bytes_max = number_in<std::size_t>(text); }},

@@ -46,6 +46,14 @@ class Test(unittest.IsolatedAsyncioTestCase):
         self.run_at("a", "leave", *WAIT)  # although this process continues
         self.assertFalse(os.path.exists(f"{self.folder}/a.sock"))
 
+    async def test_the_limit_of_large_values_is_a_setting(self):
+        await self.node("a", value_size_max=65536, large_value_size_max=200_000)
+        with open(f"{self.folder}/value", "wb", buffering=0) as value:
+            value.write(bytes(200_000))
+            self.run_at("a", "put", "k", "--file", value.name, *WAIT)
+            value.write(b"+")
+            self.assertIn("large_value_size_max", self.run_at("a", "put", "k", "--file", value.name, *WAIT, code=1))
+
     async def test_http_and_a_port_in_use(self):
         pid = os.getpid()
         host = f"127.{1 + (pid >> 16)}.{pid >> 8 & 255}.{pid & 255}"  # no other test takes a port there

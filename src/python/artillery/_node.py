@@ -95,6 +95,7 @@ class Node:
             leases: str | None = None,
             beat_min_ms: int | None = None,
             value_size_max: int | None = None,
+            large_value_size_max: int | None = None,
             clients_max: int | None = None,
             store_bytes_max: int | None = None,
             watches_max: int | None = None,
