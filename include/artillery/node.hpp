@@ -132,7 +132,7 @@ public:
   /// Signature: void(std::error_code).
   /// Errors, after which the node continues to run: `errc::last_copy` (no other node received a complete copy in time),
   /// `errc::too_large` (`reason` is longer than `membership::leave_reason_size_max` bytes). `errc::not_running` means
-  /// that the node is not running.
+  /// that the node has ended, or is still starting: wait for the event `node_started`, or cancel `async_run`.
   /// Cancellation: all types. Cancellation ends only the wait: the node still leaves.
   template <class Token>
   auto async_leave(std::string reason, const leave_options& how, Token&& token) {
