@@ -113,6 +113,19 @@ TEST_CASE("a node that missed a confirmation founds the chain, too, if its own v
   CHECK(all[a].founders()[1].replica.id.node == all.id(b));
 }
 
+TEST_CASE("a node with the vote of an interrupted bootstrap reports another chain", "[node][bootstrap]") {
+  bootstrapping_nodes all{2};
+  const auto a = all.start(1);
+  const auto b = all.start(2);
+  const auto late = all.start(3);
+  all.meet({a, b});
+  all[late].voted(42, all.now);
+  all.meet({a, b, late});
+  CHECK(all.chain_of(late).empty());
+  REQUIRE(all[late].conflict());
+  CHECK_THAT(all[late].remark(), Catch::Contains("belongs to another chain"));
+}
+
 TEST_CASE("nodes beyond the expected number become clients of the chain", "[node][bootstrap]") {
   bootstrapping_nodes all{3};
   const auto d = all.start(40);

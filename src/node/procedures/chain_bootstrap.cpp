@@ -20,9 +20,9 @@ node_run own_run_of(const bootstrap_config& config) {
   return {config.self, config.name, config.voter_port, config.expect, {}, 0, true, config.uses_leases, config.restored};
 }
 
-/// Rule 7: returns whether the node may use only the chain `voted`, even if that bootstrap was never completed.
-bool has_voted_for_backup(const bootstrap_config& config, std::uint64_t voted) noexcept {
-  return config.restored != 0 && voted != 0 && !config.earlier;
+/// Returns whether the node may use only the chain `voted`, even if that bootstrap was never completed.
+bool is_bound_by_vote(const bootstrap_config& config, std::uint64_t voted) noexcept {
+  return voted != 0 && !config.earlier;
 }
 
 }  // namespace
@@ -214,7 +214,7 @@ void chain_bootstrap::choose_chain() {
   for (const node_run* one : singles) all.push_back(one->genesis);
   if (config_.earlier && (is_bound() || on(all, config_.earlier->genesis)))
     std::erase_if(all, [this](std::uint64_t each) { return each != config_.earlier->genesis; });
-  if (has_voted_for_backup(config_, voted_)) std::erase_if(all, [this](std::uint64_t each) { return each != voted_; });
+  if (is_bound_by_vote(config_, voted_)) std::erase_if(all, [this](std::uint64_t each) { return each != voted_; });
   const bool is_there = std::find(all.begin(), all.end(), found_) != all.end();
   if (!is_there && all.size() == 1 && !on(left_, all.front())) {
     if (reached_ && config_.expect != 0) left_.push_back(found_);
@@ -352,13 +352,14 @@ std::string chain_bootstrap::missing_confirmations() const {
 }
 
 void chain_bootstrap::judge(time_point now) {
-  const bool lacks_chain = has_voted_for_backup(config_, voted_) && !chain();
-  const auto found = find_chain_conflict(table_, {.chain = chain(),
-                                                  .belongs = belongs(),
-                                                  .is_bound = is_bound(),
-                                                  .is_unused_backup = is_unused_backup() || lacks_chain,
-                                                  .confirmed = confirmed_who_,
-                                                  .left = left_});
+  const bool lacks_chain = is_bound_by_vote(config_, voted_) && !chain();
+  const auto found =
+      find_chain_conflict(table_, {.chain = chain(),
+                                   .belongs = belongs(),
+                                   .is_bound = is_bound() || lacks_chain,
+                                   .is_unused_backup = is_unused_backup() || (lacks_chain && config_.restored != 0),
+                                   .confirmed = confirmed_who_,
+                                   .left = left_});
   if (found != supposed_conflict_) {
     supposed_conflict_ = found;
     supposed_since_ = now;
