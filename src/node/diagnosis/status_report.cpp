@@ -66,7 +66,7 @@ finding* find_broken_machine(std::vector<finding>& all, const node_id& at) {
   return found == all.end() ? nullptr : &*found;
 }
 
-/// The figures say only that a state machine is not complete. Its node's findings, or this node's log, say why.
+/// The figures do not show that a state machine has failed or stalled. Its node's findings, or this node's log, do.
 void add_other_logs(const examined_node& node, node_status& status) {
   std::vector<finding>& all = status.health.findings;
   if (node.facts.log) {
@@ -76,12 +76,13 @@ void add_other_logs(const examined_node& node, node_status& status) {
     }
   }
   for (replica_figures& each : status.replicas) {
-    if (each.role == replication::role::none || !is_incomplete(each.machine)) continue;
+    if (!each.machine) continue;
+    const bool lacks_copy = each.role != replication::role::none && is_incomplete(each.machine);
     if (finding* const broken = find_broken_machine(all, each.id)) {
-      broken->forbids_stop = true;
+      if (lacks_copy) broken->forbids_stop = true;
       each.machine = broken->code == finding_code::state_machine_failed ? replication::machine_state::failed
                                                                         : replication::machine_state::stalled;
-    } else if (each.id != status.id) {
+    } else if (lacks_copy && each.id != status.id) {
       all.push_back(make_finding(finding_code::log_incomplete, each.id,
                                  explain_incomplete_machine(node.lives.name_of(each.id), *each.machine)));
     }
