@@ -395,6 +395,53 @@ TEST_CASE("a node stops its chains if only a write finds that the table went bac
   CHECK_FALSE(node.core->is_formed());
 }
 
+TEST_CASE("a node without a replica reports a loss only while a voter does", "[health]") {
+  known_node node;
+  node.settings.id = {0, 4};
+  node.settings.expect = 0;
+  node.facts.client_view = std::exchange(node.own, {}).view;
+  for (replication::member& each : node.facts.client_view.replicas) --each.id.incarnation;  // all have restarted
+  detail::loss_recovery recovery;
+  const auto update = [&] {
+    detail::node_output out;
+    node.facts.now += 2s;
+    detail::node_step step{node.settings, node.facts, out};
+    recovery.update(step, true);
+  };
+  const node_id voter{0, 1};
+  const auto reports_loss_after = [&](const std::vector<bytes>& answers) {
+    update();
+    recovery.on_reply({.of = {}, .error = errc::timed_out});  // of the probe
+    update();
+    detail::node_reply reply{.of = {}};
+    for (const bytes& each : answers) reply.answers.emplace_back(voter, each.text());
+    recovery.on_reply(reply);
+    update();
+    return recovery.conflict().has_value();
+  };
+  const bytes healthy = detail::encode_findings({}, voter);
+  const bytes lost = detail::encode_findings({detail::make_finding(data_lost, voter, "lost")}, voter);
+  const bytes older_release;
+  update();
+  CHECK_FALSE(reports_loss_after({}));
+  CHECK_FALSE(reports_loss_after({healthy, older_release}));
+  REQUIRE(reports_loss_after({healthy, lost}));
+  CHECK_THAT(recovery.conflict()->explanation, Catch::Contains("at a node with a replica"));
+  CHECK(reports_loss_after({}));
+  CHECK_FALSE(reports_loss_after({healthy}));
+  CHECK(reports_loss_after({older_release}));
+}
+
+TEST_CASE("the figures of a stalled state machine agree with its finding", "[health]") {
+  known_node node;
+  node.facts.log = {.state = machine_state::complete, .others = {{{0, 2}, machine_state::stalled}}};
+  replica_figures& row = node.report.replicas.emplace_back();
+  row.id = {0, 2};
+  row.role = GENERATE(replication::role::none, replication::role::tail);
+  row.machine = GENERATE(machine_state::complete, machine_state::catching_up);
+  CHECK(detail::status_of(node.settings, node.report, node.facts).replicas.at(0).machine == machine_state::stalled);
+}
+
 TEST_CASE("the advice for a lost root is a rebuild, and no restart", "[health]") {
   known_node node;
   node.settings.chains = 4;

@@ -212,7 +212,9 @@ std::string explain_lost_data(const lost_copies& lost, const std::string& copies
       ". To begin again now, run `artillery chain restart` at one node (in a program: node::async_change_chain with "
       "view_change::restart()), or start all nodes with empty directories (and empty state machines, if any; to "
       "continue with the data of one, call async_adopt there)";
-  if (here.last_epoch > chain.epoch)
+  if (!step.settings.has_replica())
+    text += ". This node has `expect` 0, so run the command at a node with a replica";
+  else if (here.last_epoch > chain.epoch)
     text += ". The copy at this node is of a later chain, so run the command at another node";
   else if (here.role == replication::role::none && here.last > 0)
     text += ". This node kept an older copy: the command continues with that copy if it is run at this node";

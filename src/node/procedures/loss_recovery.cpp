@@ -1,9 +1,12 @@
 #include "node/procedures/loss_recovery.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
+#include <vector>
 
 #include "node/diagnosis/advice.hpp"
+#include "node/diagnosis/finding_codec.hpp"
 
 namespace artillery::detail {
 
@@ -27,6 +30,16 @@ bool may_return_empty(const lost_copies& lost, const node_step& step) noexcept {
 duration settle_time(const lost_copies& lost, const replication::view& chain) noexcept {
   const bool is_on_disk = chain.storage != replication::storage_mode::memory;
   return !lost.unseen.empty() || (is_on_disk && !lost.gone.empty()) ? unseen_settle : loss_settle;
+}
+
+/// Releases up to 0.3 send an empty answer. With only such voters, the timeout of the probe must suffice.
+bool confirms_loss(const node_reply& reply) {
+  const auto reports_loss = [](const auto& answer) {
+    const auto found = decode_findings(as_bytes(answer.second), answer.first);
+    return found && std::ranges::count(*found, finding_code::data_lost, &finding::code) != 0;
+  };
+  return std::ranges::any_of(reply.answers, reports_loss) ||
+         std::ranges::all_of(reply.answers, [](const auto& answer) { return answer.second.empty(); });
 }
 
 }  // namespace
@@ -55,9 +68,9 @@ void loss_recovery::update(node_step& step, bool has_chain) {
   if (!inquiry_ && is_settled && step.has_reached(loss_.asks_at)) ask(*lost, step);
 }
 
-/// The voters know whether the view is still in force. A node without a register asks the replicas through its client,
-/// and takes no answer for a confirmation: a majority of the voters is present, and would have replaced replicas that
-/// only this node does not reach. During the conflict, only a probe lets the client learn of a newer view.
+/// The voters know whether the view is still in force. A node without a register asks the replicas through its client.
+/// If they do not answer, its view may merely be outdated, so it asks the voters for their findings. During the
+/// conflict, only a probe lets the client learn of a newer view.
 void loss_recovery::ask(const lost_copies& lost, node_step& step) {
   if (loss_.conflict && may_return_empty(lost, step)) return ask_for_copies(step);
   inquiry_ = inquiry{step.newest_view().epoch};
@@ -75,6 +88,16 @@ void loss_recovery::ask_for_copies(node_step& step) {
   inquiry_ = inquiry{answers.epoch(), std::move(answers)};
 }
 
+void loss_recovery::ask_voters(node_step& step) {
+  std::vector<node_id> voters;
+  for (const replication::member& each : needed_nodes(step.newest_view())) {
+    if (step.lives.is_present(each.id.node)) voters.push_back(each.id.node);
+  }
+  inquiry_ = inquiry{.epoch = step.newest_view().epoch, .asks_voters = true};
+  step.act(action::ask_members{of_recovery, std::string{node_config::ping_topic}, bytes{std::string{findings_question}},
+                               std::move(voters), loss_answer_timeout});
+}
+
 void loss_recovery::handle_reply(const inquiry& asked, const lost_copies& lost, node_step& step) {
   const node_reply& reply = *asked.reply;
   loss_.asks_at = step.now + loss_retry;
@@ -84,9 +107,15 @@ void loss_recovery::handle_reply(const inquiry& asked, const lost_copies& lost, 
     for (const auto& [from, text] : reply.answers) answers.take(from, text);
     return handle_copies(answers, step);
   }
-  const bool is_confirmed =
-      step.settings.has_replica() ? !reply.error && reply.view.epoch == asked.epoch : reply.error == errc::timed_out;
-  if (!is_confirmed || loss_.conflict) return;
+  if (asked.asks_voters) {
+    if (!reply.answers.empty()) loss_.conflict = confirms_loss(reply) ? std::optional{chain_conflict{}} : std::nullopt;
+    return;
+  }
+  if (!step.settings.has_replica()) {
+    if (reply.error == errc::timed_out) ask_voters(step);
+    return;
+  }
+  if (reply.error || reply.view.epoch != asked.epoch || loss_.conflict) return;
   if (may_return_empty(lost, step)) return ask_for_copies(step);
   loss_.conflict.emplace();
 }

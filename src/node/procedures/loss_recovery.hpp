@@ -37,10 +37,12 @@ private:
     std::uint64_t epoch = 0;               ///< of the view whose replicas are gone
     std::optional<copy_answers> copies{};  ///< none: it asks whether that view is still in force
     std::optional<node_reply> reply{};
+    bool asks_voters = false;  ///< whether they report the loss, too
   };
 
   void ask(const lost_copies& lost, node_step& step);
   void ask_for_copies(node_step& step);
+  void ask_voters(node_step& step);
   void handle_reply(const inquiry& asked, const lost_copies& lost, node_step& step);
   void handle_copies(const copy_answers& answers, node_step& step);
 
