@@ -24,9 +24,11 @@ struct existing_database final : state_machine {
   std::uint64_t last_applied() override { return state.last_applied(); }
   void write_snapshot(snapshot_writer& out) override { state.write_snapshot(out); }
   void load_snapshot(std::uint64_t index, snapshot_reader& in) override { state.load_snapshot(index, in); }
-  bool sync() override { return true; }
+  bool sync() override { return is_durable; }
+  std::optional<bool> has_unreplicated_data() override { return !state.text().empty(); }
 
   text_machine state;
+  bool is_durable = true;
 };
 
 struct adopting_log {
@@ -40,6 +42,15 @@ struct adopting_log {
   log_answer<> ended;
   replicated_log log;
 };
+
+/// Runs a log without an adoption, and returns why it refuses the database.
+std::string refusal_of(existing_database& rows, asio::io_context& io, artillery::node& at) {
+  const log_answer<> ended{io};
+  replicated_log log{at, rows};
+  log.async_run(ended);
+  CHECK(ended.error() == errc::foreign_data);
+  return log.status().problem;
+}
 
 }  // namespace
 
@@ -61,6 +72,30 @@ TEST_CASE("a lone node adopts a database without a copy, and grows to three node
   CHECK(c.text() == "rows+");
 }
 
+TEST_CASE("the first node that joins an adopter keeps a database of its own", "[node][log][adoption]") {
+  node_world::storing_nodes of;
+  existing_database rows{0, "rows"};
+  existing_database other{0, "other rows"};
+  const adopting_log first{of.all.context, *of.start("a", 2).node, rows};
+  artillery::node& second = *of.start("b", 2).node;
+  CHECK(first.adopted.result() == 1);
+  CHECK_THAT(refusal_of(other, of.all.context, second), Catch::Contains("never replicated"));
+  CHECK(other.state.text() == "other rows");
+  CHECK(running_log{of.all.context, second}.text() == "rows");
+}
+
+TEST_CASE("the node's snapshot replaces a state in memory that was filled again", "[node][log][adoption]") {
+  node_world::storing_nodes of;
+  artillery::node& host = *of.start("a", 1).node;
+  existing_database rows{0, "rows"};
+  existing_database refilled{0, "other rows"};
+  rows.is_durable = refilled.is_durable = false;
+  CHECK(adopting_log{of.all.context, host, rows}.adopted.result() == 1);
+  replicated_log plain{host, refilled};
+  plain.async_run([](std::error_code) {});
+  CHECK(of.all.until([&] { return refilled.state.text() == "rows"; }));
+}
+
 TEST_CASE("a backup of an adopted log has the database", "[node][log][adoption]") {
   node_world::storing_nodes of;
   existing_database rows{1500, "rows"};
@@ -76,7 +111,11 @@ TEST_CASE("a backup of an adopted log has the database", "[node][log][adoption]"
   }
   of.kill(old);
   REQUIRE(restore_backup(of.folder("backup"), of.folder("new")).explanation == "");
-  running_log restored{of.all.context, *of.start("new", 1).node};
+  artillery::node& host = *of.start("new", 1).node;
+  existing_database other{0, "other rows"};
+  CHECK_THAT(refusal_of(other, of.all.context, host), Catch::Contains("restored from a backup"));
+  CHECK(other.state.text() == "other rows");
+  running_log restored{of.all.context, host};
   CHECK(restored.submit("+").result().index == 1501);
   CHECK(restored.text() == "rows+");
 }
@@ -99,10 +138,7 @@ TEST_CASE("a log with entries refuses a database, also at a later start without 
     CHECK(late.ended.error() == errc::foreign_data);
     CHECK(late.log.status().problem.find("already has entries") != std::string::npos);
   }
-  replicated_log plain{host, rows};
-  const log_answer<> ended{of.all.context};
-  plain.async_run(ended);
-  CHECK(ended.error() == errc::foreign_data);
+  CHECK_THAT(refusal_of(rows, of.all.context, host), Catch::Contains("was not adopted"));
   CHECK(rows.state.text() == "rows");
 }
 

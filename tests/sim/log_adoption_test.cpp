@@ -71,6 +71,59 @@ TEST_CASE("an adopted state does not replace the rows of another node", "[sim][l
   scene.converge();
 }
 
+TEST_CASE("a state machine that reports unreplicated data is refused without any digest", "[sim][log][adoption]") {
+  log_scene scene{log_kind::on_disk, [](sim::machine& each) {
+                    each.log.reports_data = true;
+                    each.log.has_digest = false;
+                  }};
+  scene.restart(2, [&] { give_rows(scene, 2); });
+  scene.await_problem(2, "never replicated");
+  SECTION("it keeps its rows while another node adopts, and joins once it is empty") {
+    restart_with_database(scene, 0, {0, 7});
+    CHECK_FALSE(adoption_at(scene, 0));
+    scene.restart(2, [] {});
+    scene.await_problem(2, "never replicated");
+    CHECK(scene.disk(2).written.hash == 99);
+    scene.restart(2, [&] { scene.disk(2) = {}; });
+  }
+  SECTION("it can still be adopted") {
+    restart_with_database(scene, 2, {0, 99});
+    CHECK_FALSE(adoption_at(scene, 2));
+  }
+  scene.converge();
+}
+
+TEST_CASE("a snapshot repairs a new state machine that fails at its start only if it is empty",
+          "[sim][log][adoption]") {
+  log_scene scene{log_kind::on_disk, [](sim::machine& each) { each.log.reports_data = true; }};
+  scene.write(0, 3);
+  const bool has_rows = GENERATE(false, true);
+  if (has_rows) give_rows(scene, 3);
+  scene.at(3).ailments.throws = true;
+  scene.cluster.start(scene.at(3));
+  scene.await_problem(3, has_rows ? "no snapshot replaces it" : "with a snapshot of another node");
+  scene.at(3).ailments = {};
+  if (!has_rows) return scene.converge();
+  scene.world.run_for(10s);
+  scene.restart(3, [] {});
+  scene.await_problem(3, "never replicated");
+  CHECK(scene.disk(3).written.hash == 99);
+}
+
+TEST_CASE("the rows of an interrupted load are not unreplicated data", "[sim][log][adoption]") {
+  log_scene scene{log_kind::on_disk, [](sim::machine& each) { each.log.reports_data = true; }};
+  restart_with_database(scene, 0, {0, 7});
+  CHECK_FALSE(adoption_at(scene, 0));
+  scene.converge();
+  scene.cluster.start(scene.at(3));
+  scene.await([&] { return sim::logs::has_file(scene.disk(3).files, "snapshot.unloaded"); });
+  scene.cluster.kill(scene.at(3), false);
+  scene.disk(3).written = scene.disk(3).synced = {0, 99};
+  scene.cluster.start(scene.at(3));
+  scene.converge();
+  CHECK(scene.log(3).workers().state() == sim::adopted_state({0, 7}));
+}
+
 TEST_CASE("entries wait until an adopted state has replicas_min copies", "[sim][log][adoption]") {
   log_scene scene{log_kind::on_disk, [](sim::machine& each) { each.config.replicas_min = 2; }};
   scene.at(1).ailments.hangs = scene.at(2).ailments.hangs = true;

@@ -144,6 +144,12 @@ public:
   /// this call must then fail.
   [[nodiscard]] virtual bool recover_after_exception() { return false; }
 
+  /// A state machine on disk should return whether it holds data that a new one lacks, such as the rows of a database
+  /// from before replication. The log refuses such data with `errc::foreign_data`, unless it is to adopt it. Without an
+  /// answer, a snapshot may replace that data. A history id is not such data. Called while `last_applied` is 0, and
+  /// after an exception has left the index unknown. docs/embedding/state-machine-checks.md has the details.
+  [[nodiscard]] virtual std::optional<bool> has_unreplicated_data() { return std::nullopt; }
+
 protected:
   state_machine() = default;
   state_machine(const state_machine&) = default;

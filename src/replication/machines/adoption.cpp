@@ -14,6 +14,9 @@ constexpr duration adoption_retry_pause = std::chrono::milliseconds{100};
 constexpr duration adoption_append_timeout = std::chrono::seconds{5};
 constexpr const char* unfinished_adoption =
     "an earlier call of async_adopt was refused or interrupted. If it was interrupted, repeat it";
+constexpr const char* unprotected_databases =
+    "the log cannot tell this database from an empty one, so its snapshot may replace the data of a node that joins. "
+    "Start the other nodes empty, and implement state_machine::has_unreplicated_data";
 
 std::string explain_begun_log(const window_bounds& bounds) {
   if (bounds.adopted_at != 0)
@@ -70,8 +73,7 @@ void adoption::advance(local_log& log, const peer_reports& peers, const log_step
     is_active_ = false;
     return;
   }
-  const bool has_files = stored.journal_bytes != 0 || stored.snapshot || stored.must_load;
-  if (has_files && stored.adopting.value_or(position{}).log == 0) return repeat(log, step);
+  if (stored.has_log() && stored.adopting.value_or(position{}).log == 0) return repeat(log, step);
   // From now on, no start may take this state machine for an empty one.
   if (!stored.adopting) return log.change(disk::begin_adoption{});
   if (!machine_) return run({machine_job::kind::sync}, step);
@@ -140,7 +142,11 @@ void adoption::prepare(local_log& log, const log_step& step) {
   const machine_result& machine = machine_.value();
   const std::optional<position> at = intent(log, step.setup);
   if (!at && !is_asked_) return refuse(unfinished_adoption, log);
-  if (!at && machine.last_applied == 0) return run({machine_job::kind::apply, {committed_entry{1, {}}}}, step);
+  if (!at && machine.last_applied == 0) {
+    if (machine.is_durable && !machine.has_unreplicated_data.has_value())
+      step.out.report(log_level::warning, unprotected_databases);
+    return run({machine_job::kind::apply, {committed_entry{1, {}}}}, step);
+  }
   if (!at || at != log.stored().adopting)
     return log.change(disk::begin_adoption{at.value_or(position{step.setup.submitter, 0, machine.last_applied})});
   if (log.end() != *at) return log.change(disk::reset{*at});
@@ -218,7 +224,11 @@ void adoption::appended(const append_outcome& outcome, time_point now) {
   }
 }
 
-void adoption::check_start(const machine_result& result) {
+void adoption::check_start(const machine_result& result, const local_log& log) {
+  // Without `sync`, only a snapshot counts. Other data was filled in at this start, or is half of a load.
+  const bool is_disposable = !result.is_durable && (log.stored().snapshot || log.stored().first > 1);
+  if (result.has_unreplicated_data.value_or(false) && !is_disposable && !mutant(log_mutation::takes_data_for_empty))
+    ending_ = unreplicated_data();
   if (result.history && result.history->is_intent() && result.last_applied == 0)
     ending_ = refused_adoption(std::string{unfinished_adoption} + ". Its history id records that call", false);
 }

@@ -32,8 +32,8 @@ public:
   void finished(const machine_result& result, local_log& log);
   void queried(std::error_code error, const window_page& page, time_point now);
   void appended(const append_outcome& outcome, time_point now);
-  /// Takes the results of the ordinary start. A state machine may carry the mark of an unfinished adoption.
-  void check_start(const machine_result& result);
+  /// Takes the results of the ordinary start. Refuses data that was not adopted, or whose adoption is unfinished.
+  void check_start(const machine_result& result, const local_log& log);
 
   /// Whether `flush` has anything to do.
   [[nodiscard]] bool is_pending() const noexcept { return !has_read_files_ || is_active_ || request_ != 0 || ending_; }

@@ -15,6 +15,12 @@ namespace {
 
 constexpr duration machine_pause_min = std::chrono::seconds{1};
 constexpr duration machine_pause_max = std::chrono::minutes{1};
+constexpr const char* failed_machine_advice =
+    ". It continues if recover_after_exception succeeds, or with a snapshot of another node. If all state machines "
+    "keep failing, remove the cause or correct the program, and restart the nodes: the entries are kept";
+constexpr const char* unchecked_data_advice =
+    ". It may hold data from elsewhere, so no snapshot replaces it. It continues if recover_after_exception succeeds. "
+    "Otherwise remove the cause or move its data away, and restart this node";
 
 }  // namespace
 
@@ -345,10 +351,9 @@ void applier::fail(const machine_result& result, local_log& log, time_point now)
     cause_ = std::string{"the state machine has failed "} + (applies ? "at" : "after") + " entry " +
              std::to_string(entry) + ": " + result.problem;
   }
-  failure_ =
-      cause_ + (recovers ? "; then " + result.problem : "") +
-      ". It continues if recover_after_exception succeeds, or with a snapshot of another node. If all state machines "
-      "keep failing, remove the cause or correct the program, and restart the nodes: the entries are kept";
+  if (result.may_have_data && !log.stored().has_log()) may_be_foreign_ = true;
+  failure_ = cause_ + (recovers ? "; then " + result.problem : "") +
+             (has_unchecked_data() ? unchecked_data_advice : failed_machine_advice);
 }
 
 std::uint64_t applier::lacks_snapshot(const log_step& step) const noexcept {

@@ -50,6 +50,8 @@ public:
   [[nodiscard]] const std::string& cause() const noexcept { return cause_; }
   /// Whether it has thrown before it named its index. It may then have entries that L7 could not check.
   [[nodiscard]] bool has_unknown_state() const noexcept { return has_failed() && !is_state_known_; }
+  /// L12: whether that state may be a database from elsewhere, which no snapshot may replace.
+  [[nodiscard]] bool has_unchecked_data() const noexcept { return has_unknown_state() && may_be_foreign_; }
   [[nodiscard]] std::uint64_t outvoted_at() const noexcept { return outvoted_at_; }
   /// Whether it still has the state that was outvoted. Only an operator removes that.
   [[nodiscard]] bool has_wrong_state() const noexcept { return outvoted_at_ != 0 && !was_emptied_; }
@@ -115,6 +117,7 @@ private:
   bool is_writing_ = false;
   bool worked_before_load_ = false;
   bool is_state_known_ = false;
+  bool may_be_foreign_ = false;
   time_point began_at_{};
   time_point progressed_at_{};
   std::uint64_t applied_ = 0;

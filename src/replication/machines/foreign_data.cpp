@@ -40,6 +40,12 @@ log_ending unknown_state(std::uint64_t index) {
                         "is the directory that belongs to the state machine");
 }
 
+log_ending unreplicated_data() {
+  return refuse_foreign(
+      "the state machine has data, but its last_applied is 0. So that data was never replicated, or is left from an "
+      "interrupted load_snapshot");
+}
+
 log_ending older_than_adoption(std::uint64_t index, std::uint64_t adopted_at) {
   return refuse_foreign(machine_has_entries(index) + "the chain's log began with another database at entry " +
                         std::to_string(adopted_at));

@@ -19,6 +19,7 @@ struct log_ending {
 [[nodiscard]] log_ending lost_position(const position& own, const position& last);
 [[nodiscard]] log_ending other_history(std::uint64_t index);
 [[nodiscard]] log_ending unknown_state(std::uint64_t index);
+[[nodiscard]] log_ending unreplicated_data();
 [[nodiscard]] log_ending older_than_adoption(std::uint64_t index, std::uint64_t adopted_at);
 /// `is_marked`: the node has the file `adopting`.
 [[nodiscard]] log_ending refused_adoption(const std::string& cause, bool is_marked);

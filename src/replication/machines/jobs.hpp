@@ -73,6 +73,8 @@ struct stored_state {
   bool has_adopted = false;
   bool has_damaged_folder = false;  ///< of a former `snapshot`; `disk::erase_snapshot` frees its files
 
+  /// Whether the files show that this node has been part of a log.
+  [[nodiscard]] bool has_log() const noexcept { return journal_bytes != 0 || snapshot || must_load; }
   /// Returns the disk space that the snapshot takes.
   [[nodiscard]] std::uint64_t snapshot_space() const noexcept { return snapshot ? snapshot->size - linked_bytes : 0; }
   /// Returns the entry from which on no damage is known.
@@ -170,7 +172,7 @@ struct disk_result {
 
 struct machine_job {
   enum class kind : std::uint8_t {
-    sync,           ///< `sync`, then `last_applied` and `stored_history_id`
+    sync,           ///< `sync`, then `last_applied`, `stored_history_id`, and at index 0 `has_unreplicated_data`
     apply,          ///< `entries`; checks the number of results
     digest,         ///< `digest_version` and `compute_digest`
     store_history,  ///< `history`
@@ -201,6 +203,9 @@ struct machine_result {
   bool has_recovered = false;
   bool is_system_error = false;    ///< the machine has thrown an error that a restart may end, such as a full disk
   std::uint64_t linked_bytes = 0;  ///< of a loaded snapshot: see `stored_state`
+  /// Nothing if `last_applied` is above 0, or the state machine cannot tell.
+  std::optional<bool> has_unreplicated_data{};
+  bool may_have_data = false;  ///< of a `sync` that has failed: `has_unreplicated_data` returns true, or throws
 };
 
 }  // namespace artillery::replication::machines

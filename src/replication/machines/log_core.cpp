@@ -223,7 +223,7 @@ void log_core::finished(ticket which, const disk_result& result, const log_conte
 
 void log_core::finished(machine_result result, const log_context& given) {
   if (adoption_.is_active()) return adoption_.finished(result, log_);
-  adoption_.check_start(result);
+  adoption_.check_start(result, log_);
   const log_step step = make_step(given);
   const std::uint64_t next = applier_.applied() + 1;
   entries_.has_changed = true;
@@ -431,8 +431,9 @@ void log_core::catch_up(const machine_report& own, const log_step& step) {
   // An older snapshot would displace the journal.
   if (snapshot_from != 0) snapshot_from = std::max(snapshot_from, log_.stored().first - 1);
   if (damage_.is_stuck() && lost.back().last > applied()) snapshot_from = std::max(snapshot_from, lost.back().last);
-  const bool keeps_state =
-      is_wrong() || delays_first_snapshot(follower_, own, peers_) || (applier_.works() && !applier_.has_tried_digest());
+  const bool keeps_state = is_wrong() || applier_.has_unchecked_data() ||
+                           delays_first_snapshot(follower_, own, peers_) ||
+                           (applier_.works() && !applier_.has_tried_digest());
   repair_.flush({.entries_from = takes_entries() && next < follower_.bounds().first ? next : 0,
                  .snapshot_from = snapshot_from,
                  .uses_snapshot = keeps_state || applier_.uses_snapshot(log_) || !log_.is_settled(),

@@ -181,13 +181,25 @@ private:
   bytes_view unread_;
 };
 
+std::optional<bool> has_unreplicated_data(state_machine& machine) {
+  return call_machine("has_unreplicated_data", [&] { return machine.has_unreplicated_data(); });
+}
+
+bool may_have_data(state_machine& machine) noexcept {
+  try {
+    return machine.has_unreplicated_data().value_or(false);
+  } catch (...) {
+    return true;
+  }
+}
+
 /// A backup may replace only an empty state machine. The mark ends before the load, which a crash may interrupt.
 void admit_restored_snapshot(state_machine& machine, files& folder) {
   const std::uint64_t index = call_machine("last_applied", [&] { return machine.last_applied(); });
-  if (index == 0) return folder.remove(snapshot_names::restored);
+  if (index == 0 && !has_unreplicated_data(machine).value_or(false)) return folder.remove(snapshot_names::restored);
   throw job_failure{errc::foreign_data,
-                    "this node was restored from a backup, but its state machine already has entries up to " +
-                        std::to_string(index) +
+                    "this node was restored from a backup, but its state machine already has " +
+                        (index == 0 ? "data" : "entries up to " + std::to_string(index)) +
                         ". Nothing was erased. Move that data away, and start the node with an empty state machine. "
                         "To continue with that data, call async_adopt in a new cluster with empty directories. "
                         "To let the backup replace that data instead, remove the file " +
@@ -219,6 +231,7 @@ machine_result machine_worker::run(const machine_job& job, const std::function<v
     result.is_system_error = wraps_system_error(error);
     result.error = failed.code();
     result.problem = failed.what();
+    result.may_have_data = job.what == machine_job::kind::sync && may_have_data(machine_);
   }
   return result;
 }
@@ -227,6 +240,7 @@ void machine_worker::sync(machine_result& result) {
   result.is_durable = call_machine("sync", [this] { return machine_.sync(); });
   result.last_applied = call_machine("last_applied", [this] { return machine_.last_applied(); });
   result.history = stored_history();
+  if (result.last_applied == 0) result.has_unreplicated_data = has_unreplicated_data(machine_);
 }
 
 std::optional<history_id> machine_worker::stored_history() {

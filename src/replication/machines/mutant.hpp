@@ -41,6 +41,7 @@ enum class log_mutation : std::uint8_t {
   overtakes_adopter,         ///< L12: a first entry is sent while another node adopts
   appends_to_one_copy,       ///< L12: entries follow a state with fewer copies than `replicas_min`
   replaces_older_database,   ///< L12: a snapshot replaces a database whose index lies before the adopted one
+  takes_data_for_empty,      ///< L12: a state machine at index 0 counts as empty, although it reports data
   skips_first_comparison,    ///< L8: a machine serves before its digest was compared
   outvoted_serves,           ///< L8: barriers pass at an outvoted machine
   forgets_verdict,           ///< L8: a restart ends the verdict

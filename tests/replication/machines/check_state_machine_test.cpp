@@ -38,6 +38,7 @@ enum class flaw {
   forgets_sync,
   index_stored_early,
   forgets_history_id,
+  history_id_is_data,
   random_digest,
   constant_digest,
   digest_resumes_early,
@@ -54,6 +55,7 @@ enum class flaw {
   load_leaves_staging,
   refuses_empty_entry,
   skips_empty_entry,
+  denies_old_data,
   omits_old_data
 };
 
@@ -107,6 +109,10 @@ public:
   std::optional<std::string> stored_history_id() override { return now_.history; }
   void store_history_id(const std::string& id) override {
     if (!has(flaw::forgets_history_id)) now_.history = id;
+    is_changed_ = true;
+  }
+  std::optional<bool> has_unreplicated_data() override {
+    return has(flaw::history_id_is_data) ? std::optional{!now_.history.empty()} : std::nullopt;
   }
   std::optional<std::uint64_t> digest() override {
     if (has(flaw::random_digest)) return number_;
@@ -174,6 +180,9 @@ public:
   }
   std::uint64_t last_applied() override { return word_in(own_ / "log").size(); }
   bool sync() override { return true; }
+  std::optional<bool> has_unreplicated_data() override {
+    return word_in(own_ / "base") == "old" && !has(flaw::denies_old_data);
+  }
   void write_snapshot(snapshot_writer& out) override {
     const fs::path to = out.folder();
     if (has(flaw::creates_no_folder)) return;
@@ -253,6 +262,7 @@ TEST_CASE("the check of a machine names each fault", "[machines]") {
       {flaw::forgets_sync, "sync returns false"},
       {flaw::index_stored_early, "a reopened machine"},
       {flaw::forgets_history_id, "a history id: stored_history_id is ''"},
+      {flaw::history_id_is_data, "has_unreplicated_data: it is not false"},
       {flaw::random_digest, "the digest at index 0 differs"},
       {flaw::constant_digest, "digest never changes"}};
   for (const auto& each : cases) {
@@ -288,6 +298,7 @@ TEST_CASE("the check of a machine names each fault of folders and adoption", "[m
       {flaw::load_leaves_staging, "loaded again"},
       {flaw::refuses_empty_entry, "an adopted database: apply throws an exception at entry 1"},
       {flaw::skips_empty_entry, "an adopted database: last_applied is 0: expected 1"},
+      {flaw::denies_old_data, "has_unreplicated_data: it is not true"},
       {flaw::omits_old_data, "an adopted database: the result of entry 2 is 'new': expected 'old'"}};
   for (const auto& [which, text] : cases) CHECK_THAT(first_fault_of_files(which), Catch::Contains(text));
 }

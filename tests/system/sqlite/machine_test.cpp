@@ -74,6 +74,13 @@ TEST_CASE("a query cannot write past the log") {
   CHECK_THROWS_WITH(machine.query("SELECT 1; CREATE TABLE t(x)"), "attempt to write a readonly database");
 }
 
+TEST_CASE("a database from before replication does not count as empty") {
+  const support::scratch_directory folder;
+  connection{folder.file("old")}.run(schema);
+  CHECK(sqlite_machine{folder.file("old")}.has_unreplicated_data() == true);
+  CHECK(sqlite_machine{folder.file("new")}.has_unreplicated_data() == false);
+}
+
 TEST_CASE("a database without a history id can store one") {
   const support::scratch_directory folder;
   connection{folder.file("data")}.run("CREATE TABLE _log AS SELECT 5 AS applied");

@@ -30,6 +30,7 @@ void import_database(machine& at, const hashed_state& content, log_checks& check
 void adoption_story::stage() {
   for (machine& each : cluster_.machines()) {
     const bool has_machine = each.log.kind == log_kind::in_memory || each.log.kind == log_kind::on_disk;
+    each.log.reports_data = true;
     if (has_machine && each.config.expect != 0)
       machines_.insert(machines_.begin() + static_cast<std::ptrdiff_t>(random_.below(machines_.size() + 1)), &each);
   }
@@ -75,7 +76,8 @@ void adoption_story::adopt_first() {
     if (!is_adopted(adopter)) cluster_.checks_of_log().fail(adopter, "refuses to repeat its adoption");
   }
   adopter.log.adopts = adopter.directory.entries.is_irreplaceable = false;
-  if (has_crashes_ && index != 0 && machines_.size() > 2) check_older_database(*machines_.back());
+  if (has_crashes_ && machines_.size() > 2 && (index != 0 || random_.chance(1, 2)))
+    check_older_database(*machines_.back(), index == 0 ? 0 : 1);
 }
 
 void adoption_story::adopt_late() {
@@ -159,12 +161,12 @@ void adoption_story::check_refusal(machine& at) {
   empty(at);
 }
 
-void adoption_story::check_older_database(machine& at) {
+void adoption_story::check_older_database(machine& at, std::uint64_t index) {
   if (at.log.kind != log_kind::on_disk) return;
   world_.run_for(3s);
   cluster_.kill(at, false);
   if (logs::has_file(at.directory.entries.files, "snapshot.unloaded")) return;
-  import_database(at, {1, random_.next()}, cluster_.checks_of_log());
+  import_database(at, {index, random_.next()}, cluster_.checks_of_log());
   at.log.adopts = false;
   start_all();
   empty(at);

@@ -28,7 +28,7 @@ private:
   void start_all();
   void check_copies(const machine& adopter);
   void check_refusal(machine& at);
-  void check_older_database(machine& at);
+  void check_older_database(machine& at, std::uint64_t index);
   void empty(machine& at);
   [[nodiscard]] bool is_adopted(const machine& at);
 

@@ -78,6 +78,9 @@ public:
     return on_.log.stores_history ? std::optional{state_.history} : std::nullopt;
   }
   void store_history_id(const std::string& id) override { store({state_.index, state_.hash, state_.flaw, id}); }
+  std::optional<bool> has_unreplicated_data() override {
+    return on_.log.reports_data ? std::optional{state_.hash != hashed_state{}.hash} : std::nullopt;
+  }
   bool recover_after_exception() override {
     ++recoveries_;
     if (on_.log.recovery == recovery_kind::none) return false;

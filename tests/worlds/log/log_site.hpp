@@ -75,6 +75,7 @@ struct log_settings {
   std::uint64_t digest_version = 0;
   bool uses_folder = false;  ///< in its snapshots
   bool stores_history = false;
+  bool reports_data = false;  ///< it implements `has_unreplicated_data`
   recovery_kind recovery = recovery_kind::none;
 };
 

@@ -57,6 +57,9 @@ public:
     check_snapshots(reopens);
     if (faults_.empty()) check_folders();
     if (faults_.empty()) check_digests();
+    if (faults_.empty())
+      passes("has_unreplicated_data", "Count the application's data, but not the index or the history id",
+             [&] { check_unreplicated_data(); });
     if (faults_.empty() && options_.open_existing)
       passes("an adopted database", "Accept an empty first entry, store its index, and put the old data into snapshots",
              [&] { check_adoption(); });
@@ -245,6 +248,21 @@ private:
     if (!context.is_cancelled) return;
     source.load(samples_.front());
     source.finish();
+  }
+
+  void check_unreplicated_data() {
+    {
+      checked_machine empty = open_at(0);
+      if (!empty->has_unreplicated_data().has_value()) return;
+      if (empty->stored_history_id()) empty->store_history_id(history_id_sample(1));
+      empty.reopen();
+      if (empty->has_unreplicated_data().value_or(true)) throw machine_fault{"it is not false for an empty database"};
+    }
+    if (!options_.open_existing) return;
+    machines::reference_run unused{{}};
+    const checked_machine existing{options_.open_existing, opened_++, unused, 0};
+    if (!existing->has_unreplicated_data().value_or(false))
+      throw machine_fault{"it is not true for the database of open_existing"};
   }
 
   /// The other entries may be valid only for an empty machine, so this is a run of its own.
