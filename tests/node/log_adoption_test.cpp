@@ -1,5 +1,6 @@
 // Real nodes that begin their log with an existing database.
 #include <cstdint>
+#include <filesystem>
 #include <optional>
 #include <span>
 #include <string>
@@ -114,6 +115,12 @@ TEST_CASE("a backup of an adopted log has the database", "[node][log][adoption]"
   artillery::node& host = *of.start("new", 1).node;
   existing_database other{0, "other rows"};
   CHECK_THAT(refusal_of(other, of.all.context, host), Catch::Contains("restored from a backup"));
+  {  // the remedy must keep the restored files
+    const adopting_log mistaken{of.all.context, host, other};
+    CHECK(mistaken.ended.error() == errc::foreign_data);
+    CHECK_THAT(mistaken.log.status().problem, Catch::Contains("move only the state machine's data"));
+  }
+  REQUIRE(std::filesystem::remove(of.folder("new") + "/chain/machine/adopting"));
   CHECK(other.state.text() == "other rows");
   running_log restored{of.all.context, host};
   CHECK(restored.submit("+").result().index == 1501);

@@ -113,8 +113,10 @@ bool adoption::check_releases(const peer_reports& peers) {
 /// The node belongs to a log already. It must start without the chain, which may have to be forced here.
 void adoption::repeat(local_log& log, const log_step& step) {
   const stored_state& stored = log.stored();
-  const std::string cause = "the node's directory already has entries of a log";
-  if (stored.adopting) return refuse(cause, log);
+  if (stored.adopting) {
+    ending_ = adoption_beside_log();
+    return;
+  }
   bool belongs = stored.has_adopted;
   if (!stored.must_load) {  // otherwise the state machine may hold half of a snapshot
     if (!machine_) return run({machine_job::kind::sync}, step);

@@ -6,13 +6,18 @@ namespace artillery::replication::machines {
 
 namespace {
 
-log_ending refuse_foreign(const std::string& cause) {
+constexpr const char* drop_data_and_files =
+    "move the state machine's data and the node's folder 'chain/machine' away (but keep a folder that was restored "
+    "from this chain's backup)";
+
+/// `steps`: what must go before the node can join. The log's files may be the only copy of the chain's data.
+log_ending refuse_foreign(const std::string& cause, const char* steps = drop_data_and_files) {
   return {errc::foreign_data,
           cause +
               ". Nothing was erased. To continue with this state machine's data, for example as the only copy, begin a "
               "new cluster with empty directories, and call replicated_log::async_adopt here. To use this chain's data "
-              "instead, move the state machine's data and the node's folder 'machine' away, and start the node with an "
-              "empty state machine, without async_adopt"};
+              "instead, " +
+              steps + ", and start the node with an empty state machine, without async_adopt"};
 }
 
 std::string machine_has_entries(std::uint64_t index) {
@@ -43,7 +48,8 @@ log_ending unknown_state(std::uint64_t index) {
 log_ending unreplicated_data() {
   return refuse_foreign(
       "the state machine has data, but its last_applied is 0. So that data was never replicated, or is left from an "
-      "interrupted load_snapshot");
+      "interrupted load_snapshot",
+      "move only the state machine's data away");
 }
 
 log_ending older_than_adoption(std::uint64_t index, std::uint64_t adopted_at) {
@@ -56,6 +62,14 @@ log_ending refused_adoption(const std::string& cause, bool is_marked) {
   refusal.problem += ". If the state machine is empty, or already belongs to this chain, only ";
   if (is_marked) refusal.problem += "remove the file 'chain/machine/adopting' in the node's directory, and ";
   refusal.problem += "start it without that call";
+  return refusal;
+}
+
+log_ending adoption_beside_log() {
+  log_ending refusal = refuse_foreign(
+      "the state machine's data was not adopted: the node's directory already has entries of a log",
+      "remove the file 'chain/machine/adopting' in the node's directory, move only the state machine's data away");
+  refusal.problem += ". A state machine that already belongs to this chain can stay";
   return refusal;
 }
 

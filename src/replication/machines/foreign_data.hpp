@@ -23,6 +23,8 @@ struct log_ending {
 [[nodiscard]] log_ending older_than_adoption(std::uint64_t index, std::uint64_t adopted_at);
 /// `is_marked`: the node has the file `adopting`.
 [[nodiscard]] log_ending refused_adoption(const std::string& cause, bool is_marked);
+/// The node has the files of a log, for example from a restore.
+[[nodiscard]] log_ending adoption_beside_log();
 /// Returns a warning.
 [[nodiscard]] std::string unchecked_state(std::uint64_t index);
 
