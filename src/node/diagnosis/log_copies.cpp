@@ -5,7 +5,7 @@ namespace artillery::detail {
 std::string explain_incomplete_machine(const std::string& name, replication::machine_state state) {
   return name + " does not count as a copy of the replicated log: " +
          (state == replication::machine_state::absent
-              ? "it runs no replicated_log. Give it one, or replace the node"
+              ? "it runs no replicated_log, or its log has ended. See its status, and start a log or replace the node"
               : "its state machine is not complete. Wait for it, or see the status of its log");
 }
 

@@ -54,8 +54,9 @@ void log_attachment::poll(const ledger& data, const replica_step& step) {
   warns_at_.reset();
   has_warned_ = true;
   step.out.warn(
-      "the chain has a replicated log, but this replica runs none. It keeps only the newest entries, and does not "
-      "count as a copy of the log. Run a replicated_log on this node, or remove the node from the chain");
+      "the chain has a replicated log, but this replica runs none, or its log has ended. It keeps only the newest "
+      "entries, and does not count as a copy of the log. See its status, and run a replicated_log on this node, or "
+      "remove the node from the chain");
 }
 
 void log_attachment::hash(detail::state_hash& into, time_point now) const {

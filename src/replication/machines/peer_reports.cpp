@@ -100,9 +100,12 @@ void peer_reports::call_ended(ticket which, std::error_code error) {
     if (error != errc::not_running && error != errc::unsupported_version) continue;
     each.is_new = false;
     each.refused_call = which;
-    each.report = {.state = machine_state::absent,
-                   .problem = error == errc::not_running ? "it runs no replicated_log: give it one, or replace it"
-                                                         : "its release has no replicated log: upgrade it"};
+    each.report = {
+        .state = machine_state::absent,
+        .problem =
+            error == errc::not_running
+                ? "it runs no replicated_log, or its log has ended: see its status, and start a log or replace it"
+                : "its release has no replicated log: upgrade it"};
   }
 }
 

@@ -186,8 +186,10 @@ std::string chain_state_line(const json& status) {
 }
 
 void list_log(output::listing& listing, const json& log) {
-  listing.add("log", field_text(log, "state") + ", " + field_text(log, "applied") + " of " +
-                         field_text(log, "committed") + " entries applied" +
+  // A node that has not reached its chain does not know where the log ends.
+  const bool knows_end = log.value("committed", std::uint64_t{0}) >= log.value("applied", std::uint64_t{0});
+  listing.add("log", field_text(log, "state") + ", " + field_text(log, "applied") +
+                         (knows_end ? " of " + field_text(log, "committed") : "") + " entries applied" +
                          (log.value("follower", false) ? ", as a follower" : ""));
   if (log.value("term", std::uint64_t{0}) == 0) return;
   const bool has_leader = log.value("leader", json{}).is_string();

@@ -94,8 +94,9 @@ function showHeader(state) {
   showVerdict(tone, verdict);
   document.title = `${verdict} · ${printable(state.cluster)} · artillery`;
   fill(byId("cluster"), printable(state.cluster));
+  const logEnd = state.log && state.log.committed >= state.log.applied ? ` of ${state.log.committed}` : "";
   fill(byId("agent"), "as seen by ", isolated(state.name), state.advertised && ` at ${state.advertised}`,
-       state.log && ` · log ${state.log.state}, ${state.log.applied} of ${state.log.committed} entries applied`);
+       state.log && ` · log ${state.log.state}, ${state.log.applied}${logEnd} entries applied`);
   fill(byId("version"), `artillery ${state.version}`);
   fill(byId("notices"), notice(tone, "Not ready", state.not_ready), notice("warn", "Do not stop any agent", fragile),
        notice("warn", "Pending", !state.not_ready && state.pending_changes),
