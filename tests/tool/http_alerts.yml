@@ -307,3 +307,56 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="ArtilleryTableSilent", alertstate="firing", severity="critical", cluster="shop"}', value: 1}
           - {labels: 'ALERTS{alertname="ArtilleryWrongTable", alertstate="firing", severity="critical", cluster="shop", node="b"}', value: 1}
+
+  # Clusters of one name differ in their namespace or their job.
+  - name: a cluster that has lost all its targets is not hidden by others of its name
+    interval: 1m
+    input_series:
+      - {series: 'artillery_agent_ready{job="artillery", namespace="live", cluster="shop", node="a"}', values: 1x4 stale}
+      - {series: 'artillery_agent_ready{job="artillery", namespace="test", cluster="shop", node="a"}', values: 1x10}
+      - {series: 'artillery_agent_ready{job="artillery-east", cluster="shop", node="a"}', values: 1x4 stale}
+      - {series: 'artillery_agent_ready{job="artillery-west", cluster="shop", node="a"}', values: 1x10}
+    promql_expr_test:
+      - expr: count by (alertname, job, namespace) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="ArtilleryAllAgentsDown", job="artillery", namespace="live"}', value: 1}
+          - {labels: '{alertname="ArtilleryAllAgentsDown", job="artillery-east"}', value: 1}
+
+  - name: a namespace whose agents never answered is not hidden by another
+    interval: 1m
+    input_series:
+      - {series: 'up{job="artillery", namespace="live", instance="a"}', values: 0x5}
+      - {series: 'up{job="artillery", namespace="test", instance="b"}', values: 1x5}
+    promql_expr_test:
+      - expr: count by (alertname, namespace) (ALERTS{alertstate="firing", severity="critical"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="ArtilleryAllAgentsDown", namespace="live"}', value: 1}
+
+  - name: a healthy cluster neither hides nor shares the problems of others of its name
+    interval: 1m
+    input_series:
+      - {series: 'artillery_agent_ready{namespace="test", cluster="shop", node="a"}', values: 1x80}
+      - {series: 'artillery_chain_voters{namespace="test", cluster="shop", node="a"}', values: 3x80}
+      - {series: 'artillery_chain_voters_present{namespace="test", cluster="shop", node="a"}', values: 3x80}
+      - {series: 'artillery_chains_unavailable{namespace="test", cluster="shop", node="a"}', values: 0x80}
+      - {series: 'artillery_chains_table_writes_total{namespace="test", cluster="shop", node="a"}', values: 0+1x80}
+      - {series: 'artillery_replication_views_total{namespace="test", cluster="shop", node="a"}', values: 4x40 6x40}
+      - {series: 'artillery_agent_ready{namespace="down", cluster="shop", node="a"}', values: 0x80}
+      - {series: 'artillery_chain_voters{namespace="down", cluster="shop", node="a"}', values: 3x80}
+      - {series: 'artillery_chain_voters_present{namespace="down", cluster="shop", node="a"}', values: 1x80}
+      - {series: 'artillery_chains_unavailable{namespace="down", cluster="shop", node="a"}', values: 1x80}
+      - {series: 'artillery_chains_moving{namespace="down", cluster="shop", node="a"}', values: 1x80}
+      - {series: 'artillery_chains_table_writes_total{namespace="down", cluster="shop", node="a"}', values: 7x80}
+      - {series: 'artillery_agent_ready{namespace="stuck", cluster="shop", node="a"}', values: 1x80}
+      - {series: 'artillery_chain_changes_pending{namespace="stuck", cluster="shop", node="a"}', values: 1x80}
+    promql_expr_test:
+      - expr: count by (alertname, namespace) (ALERTS{alertstate="firing"})
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="ArtilleryChainDown", namespace="down"}', value: 1}
+          - {labels: '{alertname="ArtilleryMajorityAtRisk", namespace="down"}', value: 1}
+          - {labels: '{alertname="ArtilleryChainsUnavailable", namespace="down"}', value: 1}
+          - {labels: '{alertname="ArtilleryMoveStuck", namespace="down"}', value: 1}
+          - {labels: '{alertname="ArtilleryChangeStuck", namespace="stuck"}', value: 1}

@@ -217,6 +217,11 @@ def prometheus(cluster):
     check(not untested, f"http_alerts.yml has an outage for {untested}")
     dashboard = (files / "dashboard.json").read_text()
     queries = [target["expr"] for panel in json.loads(dashboard)["panels"] for target in panel["targets"]]
+    groupings = re.findall(r"\b(?:by|on) \((.*?)\)", (files / "alerts.yml").read_text())
+    merging = {each for each in groupings if not each.startswith("job, namespace")}
+    selectors = re.findall(r"\b(?:artillery|process)_\w+\{.*?\}", " ".join(queries))
+    merging |= {each for each in selectors if 'job="$job", namespace="$namespace", cluster="$cluster"' not in each}
+    check(not merging, f"alerts and panels keep clusters of one name apart, unlike {merging}")
     rules = [{"record": f"panel{i}", "expr": query.replace("$__rate_interval", "1m")} for i, query in enumerate(queries)]
     (as_rules := pathlib.Path(cluster.folder, "panels.yml")).write_text(json.dumps({"groups": [{"name": "a", "rules": rules}]}))
     run_promtool("check", "rules", as_rules)

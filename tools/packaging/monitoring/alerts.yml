@@ -1,4 +1,5 @@
 # Alert rules for Prometheus. docs/operating/monitoring.md lists them; tests/tool/http_alerts.yml tests them.
+# The labels job, namespace and cluster together identify a cluster, since several clusters may have one name.
 groups:
   - name: artillery
     rules:
@@ -12,23 +13,26 @@ groups:
       - alert: ArtilleryAllAgentsDown
         # The second part finds a cluster that shares its job with others, or whose targets service discovery has removed.
         expr: >
-          max by (job) (up{job=~".*artillery.*"}) == 0
-          or on (job)
-          (max by (job, cluster) (last_over_time(artillery_agent_ready[6h])) unless on (cluster) artillery_agent_ready)
+          max by (job, namespace) (up{job=~".*artillery.*"}) == 0
+          or on (job, namespace)
+          (max by (job, namespace, cluster) (last_over_time(artillery_agent_ready[6h]))
+          unless on (job, namespace, cluster) artillery_agent_ready)
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "No agent of {{ or $labels.cluster $labels.job }} answers. Start the agents, or check the network."
 
       - alert: ArtilleryChainDown
-        expr: max by (cluster) (artillery_agent_ready) == 0
+        expr: max by (job, namespace, cluster) (artillery_agent_ready) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "No agent of {{ $labels.cluster }} serves writes. `artillery status` says why."
 
       - alert: ArtilleryAgentNotReady
-        expr: min by (cluster, node) (artillery_agent_ready) == 0 and on (cluster) max by (cluster) (artillery_agent_ready) == 1
+        expr: >
+          min by (job, namespace, cluster, node) (artillery_agent_ready) == 0
+          and on (job, namespace, cluster) max by (job, namespace, cluster) (artillery_agent_ready) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -37,7 +41,9 @@ groups:
       - alert: ArtilleryReplicasMissing
         # An agent that is cut off keeps an old view, so only those that serve count.
         expr: >
-          max by (cluster) ((artillery_chain_replicas_expected - artillery_chain_replicas) and artillery_agent_ready == 1) > 0
+          max by (job, namespace, cluster) (
+            (artillery_chain_replicas_expected - artillery_chain_replicas) and artillery_agent_ready == 1
+          ) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -45,10 +51,10 @@ groups:
 
       - alert: ArtilleryMajorityAtRisk
         expr: >
-          count by (cluster) (
+          count by (job, namespace, cluster) (
             artillery_chain_voters_present < artillery_chain_voters
             and artillery_chain_voters_present - 1 <= artillery_chain_voters / 2
-          ) > count by (cluster) (artillery_chain_voters) / 2
+          ) > count by (job, namespace, cluster) (artillery_chain_voters) / 2
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -56,7 +62,7 @@ groups:
 
       - alert: ArtilleryChainsLackCopies
         # An agent that is cut off misses all others, so only those that serve count.
-        expr: max by (cluster) (artillery_chains_short_of_copies and artillery_agent_ready == 1) > 0
+        expr: max by (job, namespace, cluster) (artillery_chains_short_of_copies and artillery_agent_ready == 1) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -65,22 +71,25 @@ groups:
       - alert: ArtilleryChainsUnavailable
         # Only the nodes of a chain see that its replicas run without data. An agent that is cut off does not count.
         expr: >
-          min by (cluster) (artillery_chains_unavailable) > 0
-          or max by (cluster) (artillery_node_finding{code="chain_unavailable"} and ignoring (code) artillery_chains_absent_nodes == 0) > 0
+          min by (job, namespace, cluster) (artillery_chains_unavailable) > 0
+          or max by (job, namespace, cluster) (
+            artillery_node_finding{code="chain_unavailable"} and ignoring (code) artillery_chains_absent_nodes == 0
+          ) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} chains of {{ $labels.cluster }} have no replica. `artillery status` names them. Start their agents."
 
       - alert: ArtilleryTableSilent
-        expr: count by (cluster) (rate(artillery_chains_table_errors_total[2m]) > 0 and artillery_chains_problem == 1) > 0
+        expr: >
+          count by (job, namespace, cluster) (rate(artillery_chains_table_errors_total[2m]) > 0 and artillery_chains_problem == 1) > 0
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: "The table of views of {{ $labels.cluster }} does not answer {{ $value }} agents. Check the root, or etcd."
 
       - alert: ArtilleryWrongTable
-        expr: max by (cluster, node) (artillery_chains_wrong_table) == 1
+        expr: max by (job, namespace, cluster, node) (artillery_chains_wrong_table) == 1
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.node }} has halted its chains: the table was emptied, replaced or restored. See `artillery status` there."
@@ -88,8 +97,8 @@ groups:
       - alert: ArtilleryMoveStuck
         # Each step of a move writes to the table, so a long series of moves raises no alert.
         expr: >
-          max by (cluster) (min_over_time(artillery_chains_moving[1h])) > 0
-          and sum by (cluster) (increase(artillery_chains_table_writes_total[1h])) == 0
+          max by (job, namespace, cluster) (min_over_time(artillery_chains_moving[1h])) > 0
+          and sum by (job, namespace, cluster) (increase(artillery_chains_table_writes_total[1h])) == 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -98,16 +107,16 @@ groups:
       - alert: ArtilleryChangeStuck
         # Each step of a resize or a replacement makes a view. The alert above covers the moves of many chains.
         expr: >
-          max by (cluster) (artillery_chain_changes_pending and artillery_agent_ready == 1) > 0
-          unless max by (cluster) (increase(artillery_replication_views_total[5m])) > 0
-          unless max by (cluster) (artillery_chains_moving) > 0
+          max by (job, namespace, cluster) (artillery_chain_changes_pending and artillery_agent_ready == 1) > 0
+          unless max by (job, namespace, cluster) (increase(artillery_replication_views_total[5m])) > 0
+          unless max by (job, namespace, cluster) (artillery_chains_moving) > 0
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: "Replicas or votes of {{ $labels.cluster }} have been out of place for an hour. `artillery status` shows what is pending."
 
       - alert: ArtilleryDiskTrouble
-        expr: max by (cluster, node) (artillery_chain_disk_troubled) == 1
+        expr: max by (job, namespace, cluster, node) (artillery_chain_disk_troubled) == 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -115,20 +124,20 @@ groups:
 
       - alert: ArtillerySlowReplica
         # Each agent reports all replicas. The range bridges the gaps of a machine that is slow by turns.
-        expr: max by (cluster, replica) (max_over_time(artillery_replica_slow[3m])) == 1
+        expr: max by (job, namespace, cluster, replica) (max_over_time(artillery_replica_slow[3m])) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.replica }} is slow. Check its disk and its load. `artillery status` at any agent names the cause."
 
       - alert: ArtilleryDataSetAside
-        expr: max by (cluster, node) (artillery_replication_alarms or artillery_chains_replica_alarms) > 0
+        expr: max by (job, namespace, cluster, node) (artillery_replication_alarms or artillery_chains_replica_alarms) > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.node }} held committed writes that the chain does not have. `artillery status` there says where they are."
 
       - alert: ArtilleryCriticalFinding
-        expr: max by (cluster, node) (artillery_node_findings{severity="critical"}) > 0
+        expr: max by (job, namespace, cluster, node) (artillery_node_findings{severity="critical"}) > 0
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -137,22 +146,22 @@ groups:
       - alert: ArtilleryNeedsAttention
         # The second part is for agents up to 0.3, which have no findings.
         expr: >
-          max by (cluster, node) (artillery_node_findings{severity="warning"}) > 0
-          or max by (cluster, node) (artillery_agent_warnings + artillery_chain_troubled + artillery_chain_conflict) > 0
+          max by (job, namespace, cluster, node) (artillery_node_findings{severity="warning"}) > 0
+          or max by (job, namespace, cluster, node) (artillery_agent_warnings + artillery_chain_troubled + artillery_chain_conflict) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "`artillery status` at {{ $labels.node }} shows a problem, and what to do."
 
       - alert: ArtilleryChainUnstable
-        expr: max by (cluster) (increase(artillery_replication_views_total[30m])) > 30
+        expr: max by (job, namespace, cluster) (increase(artillery_replication_views_total[30m])) > 30
         labels: {severity: warning}
         annotations:
           summary: "The chain of {{ $labels.cluster }} changes often. Look for an overloaded host or a lossy network."
 
       - alert: ArtilleryOperationsFail
         expr: >
-          sum by (cluster, node) (
+          sum by (job, namespace, cluster, node) (
             rate(artillery_replication_client_timed_out_total[2m]) + rate(artillery_replication_client_outcomes_unknown_total[2m])
           ) > 0
         for: 5m
@@ -163,7 +172,7 @@ groups:
       - alert: ArtillerySlowWrites
         expr: >
           histogram_quantile(0.99,
-            sum by (cluster, node, le) (rate(artillery_agent_operation_duration_seconds_bucket{kind="write"}[5m]))
+            sum by (job, namespace, cluster, node, le) (rate(artillery_agent_operation_duration_seconds_bucket{kind="write"}[5m]))
           ) > 0.5
         for: 10m
         labels: {severity: warning}
