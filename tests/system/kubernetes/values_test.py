@@ -1,13 +1,17 @@
 #!/usr/bin/python3
 """The chart refuses wrong values, and names the cause. This needs only helm."""
 
+import json
+import pathlib
 import re
+import shutil
 import subprocess
 import sys
+import tempfile
 import unittest
 
 sys.dont_write_bytecode = True
-from pods import CHART, ROOT, find_program  # noqa: E402
+from pods import CHART, ROOT, find_program, output_of  # noqa: E402
 
 HELM = find_program("helm")
 REFUSALS = {
@@ -45,6 +49,15 @@ def render(values, name="shop"):
                           capture_output=True, text=True, check=False)
 
 
+def notes(values):
+    """`helm template` omits the notes, and `helm install --dry-run` may contact a cluster."""
+    with tempfile.TemporaryDirectory() as folder:
+        chart = shutil.copytree(CHART, pathlib.Path(folder, "chart"))
+        (chart / "templates/notes.yaml").write_text('notes: {{ include "artillery/templates/NOTES.txt" . | quote }}')
+        return output_of(HELM, "template", "shop", chart, "--show-only=templates/notes.yaml",
+                         f"--set=image=artillery:test,{values}")
+
+
 class Values(unittest.TestCase):
     def test_wrong_values_are_refused_with_their_cause(self):
         for values, cause in REFUSALS.items():
@@ -61,6 +74,21 @@ class Values(unittest.TestCase):
                        "memoryMax=9G,engine=rocksdb", "chains=16"):
             with self.subTest(values):
                 self.assertEqual(render(values).returncode, 0)
+
+    def test_a_pod_requests_its_memory_limit_unless_the_values_have_a_request(self):
+        for values, request in {"pods=3": "2Gi", "resources.limits.memory=8Gi": "8Gi", "resources.requests=null": "2Gi",
+                                "resources.limits.memory=512Mi": "512Mi", "resources.requests.memory=1Gi": "1Gi",
+                                "resources.limits=null": None, "resources=null": None}.items():
+            with self.subTest(values):
+                containers = map(json.loads, re.findall(r'resources: (\{["}].*)', render(values).stdout))
+                self.assertEqual([each.get("requests", {}).get("memory") for each in containers], [request] * 2)
+
+    def test_the_notes_warn_if_the_agent_plans_with_more_memory_than_the_pod_requests(self):
+        for values, warns in {"pods=3": False, "resources.requests.memory=2048Mi": False,
+                              "resources.requests.memory=1Gi,memoryMax=256M": False,
+                              "resources.requests.memory=1Gi": True, "resources.limits=null": True}.items():
+            with self.subTest(values):
+                self.assertEqual("WARNING: the agent plans with" in notes(values), warns)
 
     def test_scaling_changes_only_the_number_of_pods(self):
         few, many = (render(f"chains=16,pods={pods}").stdout for pods in (1, 100))

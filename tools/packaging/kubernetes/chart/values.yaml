@@ -50,16 +50,18 @@ zones: none
 # Set this to false only to try the chart on too few nodes.
 onePodPerNode: true
 
+# The agent plans with the memory limit, so the chart requests that much unless you set requests.memory.
 # A limit on the processor would stall the agent, and the chains would drop its replicas.
 resources:
-  requests: {cpu: 250m, memory: 1Gi}
+  requests: {cpu: 250m}
   limits: {memory: 2Gi}
 # Each replica needs 200 MB, and 2.5 times the size of its objects. Fixed; enlarge the claims themselves instead.
 storage:
   size: 4Gi
   className: ""
 
-# Longest time for a pod to hand over its data when you scale down. Other stops take seconds.
+# Longest time for a pod to hand over its data when you scale down. The last 90 seconds are reserved for the agent to
+# leave. Other stops take seconds in a healthy cluster.
 terminationGracePeriodSeconds: 3600
 # Further options of `artillery agent`, such as ["--threads=2"].
 extraArgs: []

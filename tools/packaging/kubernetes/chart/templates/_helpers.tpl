@@ -63,7 +63,7 @@ env:
   {{- else if eq .Values.zones "nodeLabel" }}
   - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
   {{- end }}
-resources: {{ toJson .Values.resources }}
+resources: {{ include "artillery.resources" . }}
 securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true

@@ -43,3 +43,25 @@
 the memory settings exceed the pod's limit of {{ $.Values.resources.limits.memory }} by {{ . }} MiB. A pod needs memoryMax or --engine-cache for each of its replicas, the other sizes in extraArgs, and 128 MiB. Raise resources.limits.memory, or lower these settings. With an empty memoryMax, the agent follows the limit
 {{- end }}
 {{- end }}
+
+{{/* The agent fills its memory limit. With a lower request, a node that runs short of memory would evict the pod. */}}
+{{- define "artillery.resources" -}}
+{{- $resources := deepCopy (.Values.resources | default dict) }}
+{{- with ($resources.limits).memory }}
+  {{- $_ := set $resources "requests" (merge ($resources.requests | default dict) (dict "memory" .)) }}
+{{- end }}
+{{- toJson $resources }}
+{{- end }}
+
+{{/* Only a warning, since `helm upgrade --reuse-values` keeps the lower request of the charts up to 0.4. */}}
+{{- define "artillery.requestProblem" -}}
+{{- $resources := include "artillery.resources" . | fromJson }}
+{{- $limit := ($resources.limits).memory }}
+{{- $request := ($resources.requests).memory }}
+{{- if and (eq .Values.engine "memory") .Values.memoryMax }}
+{{- else if not $limit -}}
+the agent plans with all memory of its node, so Kubernetes may evict the pod. Set resources.limits.memory
+{{- else if lt (int64 (include "artillery.bytes" $request)) (int64 (include "artillery.bytes" $limit)) -}}
+the agent plans with the limit of {{ $limit }}, but the pod requests only {{ $request }}, so Kubernetes may evict it. Set resources.requests.memory to {{ $limit }}
+{{- end }}
+{{- end }}
