@@ -13,13 +13,18 @@ function(stored_data_test title data)
   set_tests_properties("${name}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 180 LABELS "network;system")
 endfunction()
 
+# The replicated logs need programs of their release, so the projects in the folders here open them.
 if(TARGET artillery_tls)
   stored_data_test(054ca21f 054ca21f)
 endif()
 stored_data_test("0a508c66 with one chain" 0a508c66/one)
 stored_data_test("0a508c66 with many chains" 0a508c66/many)
+stored_data_test("247c573c with a lone node" 247c573c/lone)
+stored_data_test("247c573c with a chain that has grown" 247c573c/grown)
+stored_data_test("247c573c with many chains" 247c573c/many)
 if(TARGET artillery_rocksdb_store)
   stored_data_test("0a508c66 with RocksDB" 0a508c66/rocksdb)
+  stored_data_test("247c573c with RocksDB" 247c573c/rocksdb)
 endif()
 
 # lone_data_test(<program> <commit> <kind of lone_data.py>)

@@ -1,6 +1,7 @@
 """Opens what the agents of a release stored: their directories after a crash of all, and their backup.
 
-Arguments: today's command, and one of 054ca21f, 0a508c66/one, 0a508c66/many and 0a508c66/rocksdb.
+Arguments: today's command, and one of 054ca21f, 0a508c66/{one,many,rocksdb} and 247c573c/{lone,grown,many,rocksdb};
+or 247c573c/programs/rocksdb built with today's library, and 247c573c/log.
 """
 
 import contextlib
@@ -15,6 +16,7 @@ import tempfile
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / "tools"))
 from harness import TIMEOUT, Agent, Processes, check, run  # noqa: E402
+from harness.rocksdb_example import LineConnection  # noqa: E402
 
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -44,6 +46,12 @@ def serving(names, options, is_restored):
         yield agents
 
 
+def enter(archive, kind):
+    """Unpacks one folder of the archive, and makes it the current one."""
+    subprocess.run(["tar", "--no-same-owner", "-xf", HERE / archive, f"./{kind}"], check=True)
+    os.chdir(kind)
+
+
 def check_054ca21f():
     shutil.copytree(HERE / "054ca21f/data", ".", dirs_exist_ok=True)
     subprocess.run(["chmod", "-R", "go-rwx", "."], check=True)
@@ -58,8 +66,7 @@ def check_0a508c66(kind):
     names, chains, engine = {"one": ("abc", [], []),
                              "many": ("abcd", ["--chains", "3"], []),
                              "rocksdb": ("abc", ["--chains", "2"], ["--engine", "rocksdb"])}[kind]
-    subprocess.run(["tar", "--no-same-owner", "-xzf", HERE / "0a508c66/data.tar.gz", f"./{kind}"], check=True)
-    os.chdir(kind)
+    enter("0a508c66/data.tar.gz", kind)
     options = ["--cluster", "kept", "--expect", "3", "--preset", "lan", *chains, *engine]
     with serving(names, options, is_restored=False) as (_, b, *_):
         check(b.run("state", "get", "mood", "--member", "b", "--raw").stdout == "fine", "shared state is lost")
@@ -67,6 +74,44 @@ def check_0a508c66(kind):
     run(sys.argv[1], "restore", "backup", "--dir", "restored-a", *chains)
     with serving("abc", options, is_restored=True):
         pass
+
+
+def check_247c573c(kind):
+    names, chains, engine = {"lone": ("a", [], []),
+                             "grown": ("abc", [], []),
+                             "many": ("abcd", ["--chains", "4"], []),
+                             "rocksdb": ("abc", ["--chains", "2"], ["--engine", "rocksdb"])}[kind]
+    enter("247c573c/data.tar.xz", kind)
+    options = ["--cluster", "kept", "--expect", "1" if kind == "lone" else "3", "--preset", "lan", *chains, *engine]
+    with serving(names, options, is_restored=False) as (a, *_):
+        check(a.run("state", "get", "mood", "--member", "a", "--raw").stdout == "fine", "shared state is lost")
+    run(sys.argv[1], "restore", "backup", "--dir", "restored-a", *chains)
+    with serving(names, options, is_restored=True):
+        pass
+
+
+def first_answer(server, address, key):
+    """Retries until the server can read. Its first answer must not be stale."""
+    def answer():
+        reply = connection.ask(f"get {key}".encode(), timeout=TIMEOUT).decode()
+        return None if reply.startswith("failed ") else reply
+
+    with contextlib.closing(LineConnection(address)) as connection:
+        return server.wait_until(f"{server.name} reads {key}", answer)
+
+
+def check_log_of_247c573c():
+    enter("247c573c/data.tar.xz", "log")
+    with Processes() as processes:
+        servers = {}
+        for number in (1, 2, 3):
+            name, address = f"n{number}", f"127.0.0.1:700{number}"
+            servers[address] = processes.start(name, sys.argv[1], "--dir", name, "--listen", address, "--expect", 3,
+                                               "--bind", f"127.0.0.1:710{number}", "--seed", "127.0.0.1:7101")
+        for address, server in servers.items():
+            for key, value in (("visits", "300"), ("adopted", "yes")):
+                reply = first_answer(server, address, key)
+                check(reply == f"ok {value}", f"{server.name} has {key}: {reply}; expected {value}")
 
 
 def main():
@@ -81,10 +126,15 @@ def main():
     with tempfile.TemporaryDirectory(prefix="stored-") as folder:
         os.chdir(folder)
         os.umask(0o077)
-        if sys.argv[2] == "054ca21f":
+        release, _, kind = sys.argv[2].partition("/")
+        if release == "054ca21f":
             check_054ca21f()
+        elif release == "0a508c66":
+            check_0a508c66(kind)
+        elif kind == "log":
+            check_log_of_247c573c()
         else:
-            check_0a508c66(sys.argv[2].removeprefix("0a508c66/"))
+            check_247c573c(kind)
     return 0
 
 
