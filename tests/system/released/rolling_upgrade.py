@@ -10,7 +10,7 @@ import time
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / "tools"))
 from agents import three_agents  # noqa: E402
-from harness import TIMEOUT, Processes, check, kill, wait_until  # noqa: E402
+from harness import TIMEOUT, Processes, check, kill, run, wait_until  # noqa: E402
 from load import Load  # noqa: E402
 
 WAIT = ("--timeout", f"{TIMEOUT}s")
@@ -66,15 +66,21 @@ class Cluster:
     def wait_for_storage(self, storage):
         wait_until(f"the chain's storage is {storage}", lambda: self.storage() == {storage})
 
+    def release_of(self, program):
+        return "today's" if program == self.new else "released"
+
+    def newest_chain(self):
+        """Returns the only chain or the root, from an agent that has its newest view."""
+        return max((agent.status()["chain"] for agent in self.agents), key=lambda chain: chain.get("epoch", 0))
+
     def in_order(self):
         """Returns the agents from the head to the tail, then those that are no replicas."""
-        chain = max((agent.status()["chain"] for agent in self.agents), key=lambda chain: chain.get("epoch", 0))
-        ids = [replica["id"] for replica in chain.get("replicas", [])]
+        ids = [replica["id"] for replica in self.newest_chain().get("replicas", [])]
         return sorted(self.agents, key=lambda agent: ids.index(agent.id) if agent.id in ids else len(ids))
 
     def restart(self, agent, program, *options):
         before = agent.status()
-        release = "today's" if program == self.new else "released"
+        release = self.release_of(program)
         self.say(f"{agent.name} ({before['chain'].get('role')}) restarts: {release} agent {' '.join(options)}")
         with self.load.without(agent):
             agent.stop()
@@ -191,6 +197,63 @@ def many_chains(cluster):
     cluster.start(cluster.new)
 
 
+def operate(cluster, command, agent):
+    """Runs the released procedures with this command at this agent, and checks the result of each."""
+    def ask(*words):
+        cluster.say(" ".join(words))
+        run(command, *words, "--socket", agent.socket, *WAIT)
+
+    def ids(part):
+        return {each["id"] for each in cluster.newest_chain()[part]}
+
+    def sizes():
+        chains = agent.status()["chains"]["chains"] if cluster.chains > 1 else [cluster.newest_chain()]
+        return {len(chain["replicas"]) for chain in chains}
+
+    cluster.say(f"{cluster.release_of(command)} command at {agent.name}, {cluster.release_of(agent.program)} agent")
+    ask("can-stop", "--wait")
+    for size in (2, 3):
+        ask("chain", "resize", str(size), "--wait")
+        wait_until(f"each chain has {size} replicas", lambda: sizes() == {size})
+        cluster.load.wait_for_rounds()
+    head, *_, spare = cluster.in_order()
+    ask("chain", "replace", head.name, spare.name)
+    ask("chain", "wait")
+    for part in ("replicas", "voters"):
+        check(spare.id in ids(part) and head.id not in ids(part), f"{spare.name} has not replaced {head.name}: {part}")
+    ask("can-stop", "--wait")
+    cluster.load.wait_for_rounds()
+
+
+def stop_gracefully(cluster, agent):
+    """The agents of both releases must see a leave, not a failure, and continue to serve."""
+    def has_left(other):
+        return any(each["id"] == agent.id and each["state"] == "left" for each in other.ask("members")["members"])
+
+    cluster.say(f"{agent.name} stops: {cluster.release_of(agent.program)} agent")
+    with cluster.load.without(agent):
+        agent.stop()
+        for other in cluster.load.open:
+            wait_until(f"{other.name} reports that {agent.name} has left", lambda: has_left(other))
+        cluster.load.wait_for_rounds()
+        agent.start()
+    agent.run("can-stop", "--wait", *WAIT)
+
+
+def procedures(cluster):
+    """Needs --spares 1. Two of the four agents are upgraded, so any three replicas include both releases."""
+    old, _, *upgraded = cluster.agents
+    new = upgraded[0]
+    with cluster.load.running():
+        cluster.roll(cluster.new, agents=upgraded)
+        # Installing a package replaces the command before the agent restarts.
+        for command, agent in ((cluster.old, old), (cluster.new, old), (cluster.new, new)):
+            operate(cluster, command, agent)
+        for program in (cluster.old, cluster.new):
+            stop_gracefully(cluster, next(agent for agent in cluster.in_order() if agent.program == program))
+        cluster.roll(cluster.new, agents=cluster.agents[:2])
+
+
 def back_from_disks(cluster):
     """A chain on disks keeps a released agent out, and says why. The remedy that it names works."""
     with cluster.load.running():
@@ -237,7 +300,7 @@ def killed_half_way(cluster):
 
 SCENARIOS = {each.__name__.replace("_", "-"): each
              for each in (onto_disks, and_back, on_disks_and_back, with_data_model, mixed_releases, back_from_disks,
-                          killed_half_way, many_chains)}
+                          killed_half_way, many_chains, procedures)}
 
 
 def parse_arguments():
