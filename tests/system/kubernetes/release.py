@@ -133,15 +133,17 @@ class Release:
         self.wait_until_ready(without=[old])
 
     def lose_volume(self, ordinal):
-        """Repairs the cluster as the guide says."""
+        """As the guide says, one chain repairs itself at once, and many chains do so after a drain."""
         old, old_id = self.pod(ordinal), self.ask("status", at=ordinal)["id"]
         self.wait_until_whole()
         self.namespace.ask("DELETE", f"persistentvolumeclaims/state-{old.name}")
         old.kill()
         self.wait_until_ready(without=[old])
-        new_id = self.ask("status", at=ordinal)["id"]
-        repair = ["chain", "replace", old_id, new_id] if self.variant == "spares" else ["drain", old_id]
-        self.pod(2).execute("artillery", *repair, "--timeout=2m")
+        if self.variant == "spares":
+            wait_until("the lost vote has moved",
+                       lambda: old_id not in [each["id"] for each in self.ask("status", at=2)["chain"]["voters"]])
+        else:
+            self.pod(2).execute("artillery", "drain", old_id, "--timeout=2m")
         self.wait_until_whole()
 
     def uninstall(self, is_graceful=False):

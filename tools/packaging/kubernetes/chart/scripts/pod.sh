@@ -13,6 +13,8 @@ volume=/var/lib/artillery
 alone_mark=$volume/started-alone
 zone_file=/run/artillery/zone
 pid_file=/run/artillery/agent.pid
+# The grace period includes the hook. After SIGTERM, the agent may wait a minute for another pod to take over.
+hook_seconds=$((GRACE_SECONDS - 90))
 
 # Kubernetes drops the output of a hook. So this writes to that of the container.
 say() { echo "pod.sh: $*" >>/proc/1/fd/2 || true; }
@@ -67,8 +69,15 @@ kill_agent_if_hung() {
   kill -KILL "$(<$pid_file)"
 }
 
+# A rollout goes on even if another pod is down. The agent itself waits only if it has the last copy, or the quorum needs
+# it. This waits for all copies, but with a limit, since the restart may be the remedy.
+wait_for_other_pods() {
+  local remark seconds=$((hook_seconds - SECONDS))
+  ((seconds > 0)) || return 0
+  remark=$(artillery can-stop --wait --timeout "$((seconds < 60 ? seconds : 60))s" 2>&1) || say "stopping all the same: $remark"
+}
+
 stop() {
-  local remark
   if [[ -e $pid_file ]]; then (exec >/dev/null 2>&1 && kill_agent_if_hung) & fi
   read_goal || true
   if is_scaled_away; then hand_over; fi
@@ -79,8 +88,7 @@ stop() {
   elif [[ -n $pods ]] && ((ordinal >= pods)); then
     die "nothing was handed over, since $(explain_too_few_pods)"
   elif [[ $pods != 1 ]] && [[ -n $pods || ! -e $scripts/one-pod ]]; then
-    # A rollout goes on even if another pod is down. The wait has a limit, since the restart may be the remedy.
-    remark=$(artillery can-stop --wait --timeout 1m 2>&1) || say "stopping all the same: $remark"
+    wait_for_other_pods
   fi
   [[ -n $pods ]] || die "nothing was handed over, since the API server gave no answer. After scaling down, keep this pod's volume"
 }

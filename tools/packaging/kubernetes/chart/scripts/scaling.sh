@@ -34,7 +34,7 @@ resize() {
   if (($(chain_ids voters | wc -l) > pods)); then
     for id in $(pod_ids 0 "$voters"); do options+=("--keep=$id"); done
   fi
-  artillery chain resize "$copies" "${options[@]}"
+  artillery chain resize "$copies" "${options[@]}" # images of 0.4 lack the name `artillery resize`
 }
 
 follow_goal() {
@@ -63,8 +63,19 @@ undo_drain() {
   rm "$drained_mark"
 }
 
-# pass_vote <own id>: prefers a successor that has the data.
+can_drain_one_chain() { [[ $(artillery --version) != "artillery 0."[34].* ]]; }
+
+# pass_vote <own id>: for one chain.
 pass_vote() {
+  if can_drain_one_chain; then
+    drain && return
+    (($? == 1)) || return 1 # only a refusal needs another way, for example during an upgrade from 0.4
+  fi
+  replace_voter "$1"
+}
+
+# replace_voter <own id>: prefers a successor that has the data.
+replace_voter() {
   local id staying
   staying=$(pod_ids 0 "$pods") || return
   for id in $(chain_ids replicas) $staying; do
@@ -76,7 +87,8 @@ pass_vote() {
   echo "none of the remaining pods can take the vote"
 }
 
-# Kubernetes stops all surplus pods at once. Those in the voters' chain leave one after the other.
+# Kubernetes stops all surplus pods at once. Those in the voters' chain leave one after the other. Spares of one chain
+# are not drained, since a view lists only a few drained nodes.
 leave_chain() {
   local own later
   has_goal_size && own=$(pod_ids "$ordinal" $((ordinal + 1))) || return
@@ -84,7 +96,7 @@ leave_chain() {
     later=$(pod_ids $((ordinal + 1)) 1000) || return
     [[ -z $later ]] || fail_with "later pods leave first" || return
     if [[ $(chain_ids voters) == *$own* ]]; then
-      [[ -n $HAS_TABLE ]] || pass_vote "$own" # otherwise the drain does it
+      [[ -n $HAS_TABLE ]] || pass_vote "$own" # with a table, this pod is already drained
       fail_with "this pod still votes" || return
     fi
     artillery can-stop || return
@@ -96,11 +108,11 @@ has_never_joined() {
   ((voters > 0)) && [[ ! -e $volume/register/joined ]] && read_status && [[ -z $(chain_ids replicas) ]]
 }
 
-# repeat <step>: until it succeeds, or the pod is to stay after all. The agent gets a tenth of the grace period to leave.
+# repeat <step>: until it succeeds, or the pod is to stay after all.
 repeat() {
   local remark
   while is_scaled_away && ! has_never_joined && ! remark=$("$1" 2>&1); do
-    ((SECONDS <= GRACE_SECONDS * 9 / 10)) || die "the hand-over is incomplete: $remark. Keep this pod's volume, and scale up again"
+    ((SECONDS <= hook_seconds)) || die "the hand-over is incomplete: $remark. Keep this pod's volume, and scale up again"
     say_once "waiting: $remark"
     sleep 1
     read_goal || true
