@@ -26,6 +26,7 @@ CHART = ROOT / "tools/packaging/kubernetes/chart"
 HOST = "10.1.0.1"  # of the name server, the API server and etcd
 API_PORT = 6443
 ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
+MISSING_IMAGE = "missing"  # its containers never start
 
 # The control plane is slow on a busy host.
 wait_until = functools.partial(harness.wait_until, seconds=180, interval=0.2)
@@ -125,7 +126,8 @@ class Pod:
     def __init__(self, site, manifest, service, contents):
         self.site, self.manifest, self.spec = site, manifest, manifest["spec"]
         self.name = manifest["metadata"]["name"]
-        (self.container,) = self.spec["containers"]
+        sidecars = [each for each in self.spec.get("initContainers", []) if each.get("restartPolicy") == "Always"]
+        (self.container,) = sidecars or self.spec["containers"]  # the program beside a sidecar does not run
         self.serial = next(site.serials)
         self.folder = site.folder / f"{self.name}.{self.serial}"
         self.folder.mkdir()
@@ -248,7 +250,10 @@ class Pod:
     def _live(self):
         try:
             with self._connect() as sandbox:
-                if all(self._run_to_end(each, sandbox) for each in self.spec.get("initContainers", [])):
+                preparing = [each for each in self.spec.get("initContainers", []) if each is not self.container]
+                if self.container["image"] == MISSING_IMAGE:
+                    self.stopping.wait()
+                elif all(self._run_to_end(each, sandbox) for each in preparing):
                     while not self.stopping.is_set():
                         self._start(self.container, sandbox)
                         self._terminate(self._probe_until_stopped())

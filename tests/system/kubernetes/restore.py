@@ -61,6 +61,9 @@ class Restore(Release):
         self.namespace.ask("POST", "pods?fieldValidation=Strict",
                            {"metadata": {"name": "program", "labels": {"app": "program"}}, "spec": spec})
         pod = wait_until("the sidecar runs", lambda: self.kubelet.running().get("program"))
+        require(pod.container in pod.spec.get("initContainers", []), "the sidecar does not outlive the program")
+        require(pod.container["startupProbe"]["httpGet"] == pod.container["readinessProbe"]["httpGet"],
+                "the program starts before the sidecar is ready")
         wait_until("the sidecar is ready", lambda: self.kubelet.running() and pod.is_ready)
         reply = pod.execute("bash", "-c", r"exec 3<>/dev/tcp/127.0.0.1/6379; printf 'GET limit\r\n' >&3; "
                                           "timeout 60 head -2 <&3")

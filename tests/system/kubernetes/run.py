@@ -18,7 +18,7 @@ from harness import Processes  # noqa: E402
 from release import VARIANTS  # noqa: E402
 
 NAMESPACES = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
-PLAYS = ["admission", "zones", "hangs", "upgrade",
+PLAYS = ["admission", "zones", "hangs", "stuck", "upgrade",
          *(f"{kind}-{variant}" for kind in ("scaling", "restore", "life") for variant in VARIANTS)]
 
 
@@ -46,6 +46,7 @@ def play_one(plane, name, arguments):
     import life_cycle
     import restore
     import scaling
+    import stuck
     import upgrade
     import zones
     match name.split("-"):
@@ -55,6 +56,8 @@ def play_one(plane, name, arguments):
             zones.play(plane)
         case ["hangs"]:
             hangs.Hangs(plane, name, "spares").play()
+        case ["stuck"]:
+            stuck.Stuck(plane, name, "spares").play()
         case ["upgrade"]:
             upgrade.Upgrade(plane, name, "root").play(arguments.released or arguments.artillery)
         case [kind, variant]:
