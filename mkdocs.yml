@@ -41,6 +41,7 @@ nav:
       - embedding/followers.md
       - embedding/state-machine-checks.md
   - Operating:
+      - operating/life-cycle.md
       - operating/security.md
       - operating/certificates.md
       - operating/kubernetes.md
@@ -50,9 +51,8 @@ nav:
       - operating/compare.md
       - operating/many-chains.md
       - operating/upgrade.md
-      - operating/replace-a-machine.md
       - operating/restore-a-backup.md
-      - operating/recover-a-cluster.md
+      - operating/recovery.md
       - operating/rescue-data.md
   - Reference:
       - C++ and C API: api/index.html
@@ -77,7 +77,6 @@ nav:
       - reference/control-protocol.md
       - reference/redis.md
       - reference/backups.md
-      - reference/recovery.md
       - reference/simulator.md
       - reference/fail-points.md
       - reference/bench.md
