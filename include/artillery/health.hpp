@@ -138,6 +138,10 @@ enum class finding_code : std::uint8_t {
   zone_holds_majority,
   /// A node has made no progress towards a replica of a data chain.
   move_stalled,
+  /// The replicated log has had a leader, and has none now. It accepts no entries until a replica calls `async_lead`.
+  no_leader,
+  /// A node is drained or was removed, so the chain does not admit it.
+  node_drained,
 };
 
 /// How urgent a finding is.

@@ -47,6 +47,8 @@ using force_signature = void(std::error_code, forced_chain);
 using can_stop_signature = void(std::error_code, std::string);
 using resize_signature = void(std::error_code, resize_result);
 using settled_signature = void(std::error_code, std::string);
+using drain_signature = void(std::error_code, std::string);
+using recover_signature = void(std::error_code, recovery_report);
 
 }  // namespace detail
 
@@ -121,10 +123,11 @@ public:
   /// Leaves the cluster: gives up the node's place in the chain, withdraws its announcement, sends `reason` to the
   /// other members, and ends `async_run`.
   ///
-  /// A node with the last complete copy of the chain's data first waits until another node has a copy, for at most
-  /// `how.timeout()`. During this time, the node serves requests as before. If no other node is available to receive
-  /// the data, the node does not wait, and the data is lost. The log and `node_status::leave_remark` explain what the
-  /// node waits for. With `how.force()`, the node leaves at once.
+  /// A node that the cluster needs first waits until another one has taken its place, for at most `how.timeout()`. It
+  /// is needed for the last complete copy of a chain, for `replicas_min`, or for the majority of the voters. It serves
+  /// requests meanwhile. If no running node could take its place, it does not wait: data that is only in its memory is
+  /// then lost. The log and `node_status::leave_remark` explain what the node waits for. The leader of a
+  /// `replicated_log` resigns, so its accepted entries finish. With `how.force()`, the node leaves at once.
   /// With a `replicated_log`, a copy includes a complete machine. So let the log run until this call completes.
   /// Shared state and broadcasts from before the join are delivered first: see `membership::cluster::async_leave`.
   /// Completes: when the other members have been notified, at the latest 6 s after the node has stopped waiting for
@@ -392,7 +395,8 @@ public:
   /// Completes: when this node has adopted a view that contains the change.
   /// Signature: void(std::error_code).
   /// Errors and cancellation are as described for `replication::replica::async_change`. A node without a replica
-  /// returns `errc::not_serving`. A restart may return `errc::unknown_key`: see `call_options::ignore_other_keys`.
+  /// returns `errc::not_serving`. A restart may return `errc::unknown_key` (see `call_options::ignore_other_keys`), and
+  /// `errc::stale_epoch` if another running node has a more complete copy (see `call_options::older_copy`).
   template <class Token>
   auto async_change_chain(replication::view_change what, Token&& token) {
     return async_change_chain(what, call_options{}, std::forward<Token>(token));
@@ -403,10 +407,10 @@ public:
     return initiate<detail::done_signature, start_change_chain>(std::forward<Token>(token), what, options);
   }
 
-  /// Replaces the node `gone` by the node `by`, without waiting for `node_config::replace_after`. If `by` is a spare
-  /// node, it first receives a copy. It then votes in place of `gone`, and the chain drops the replica of `gone`. Needs
-  /// a majority of the voters. If `gone` lost its vote and runs again, replace it by itself. If `gone` is no voter,
-  /// `by` only gets a vote that the chain lacks. The call can be repeated at any node.
+  /// Replaces the node `gone` by the node `by`. If `by` is a spare node, it first receives a copy. It then votes in
+  /// place of `gone`, which becomes a spare. Needs a majority of the voters. If `gone` lost its vote and runs again,
+  /// replace it by itself. If `gone` is no voter, `by` only gets a vote that the chain lacks. The call can be repeated
+  /// at any node.
   /// Completes: when `by` has the vote and the replica that `gone` had. Stop `gone` only then.
   /// Signature: void(std::error_code).
   /// Errors: errc::unknown_member (`by` is not present, or does not ask to join the chain); errc::invalid_argument
@@ -460,19 +464,47 @@ public:
     return initiate<detail::settled_signature, start_wait_settled>(std::forward<Token>(token), timeout);
   }
 
+  /// Moves all replicas and the vote away from the node `which`, and gives it no new ones until `drain_options::undo`.
+  /// Completes: when the cluster has stored the drain. With one chain, another node has received the replica by then.
+  /// Call `async_wait_settled` before you stop the node.
+  /// Signature: void(std::error_code, std::string). The text explains each error.
+  /// Errors: errc::unknown_member; errc::last_copy (too few nodes would remain); errc::not_serving (no shared chain is
+  /// in force here); errc::invalid_argument (the timeout is not above 0); errc::unsupported_version (finish the
+  /// upgrade); errc::timed_out and errc::outcome_unknown (repeat the call); errc::not_running.
+  /// Cancellation: none.
+  template <class Token>
+  auto async_drain(const node_id& which, const drain_options& how, Token&& token) {
+    return initiate<detail::drain_signature, start_drain>(std::forward<Token>(token), which, how);
+  }
+
+  /// Ends an outage that the cluster cannot repair automatically: a chain has lost all its replicas, the majority of
+  /// the voters is gone, or the table of many chains is lost. The call compares the copies of all running nodes, and
+  /// chooses the `recovery_kind`. The other nodes then join automatically, and set aside the writes that the recovered
+  /// chain lacks. Acknowledged writes that no running node has are lost to the chain. So start all nodes that you can,
+  /// and read the report before you set `recover_options::is_confirmed`.
+  /// Signature: void(std::error_code, recovery_report). `recovery_report::explanation` explains each error.
+  /// Errors, after which nothing has changed: errc::has_quorum (the cluster needs no recovery); errc::stale_epoch (a
+  /// running node has a more complete copy: call the function there); errc::not_serving (this node has no copy, or no
+  /// shared chain); errc::unknown_key; errc::already_running; errc::invalid_argument (the timeout is not above 0).
+  /// Other errors: those of `async_force_chain`, `async_change_chain` and `chains::async_rebuild`.
+  /// Cancellation: none.
+  template <class Token>
+  auto async_recover(const recover_options& how, Token&& token) {
+    return initiate<detail::recover_signature, start_recover>(std::forward<Token>(token), how);
+  }
+
   /// Founds a new chain in place of a chain that has permanently lost the majority of its voters. Without a majority of
   /// its voters, the old chain cannot change its view. The new chain consists of this node alone, with all data of its
-  /// replica. Other running nodes, and nodes that start later, join the new chain as usual.
+  /// replica. Prefer `async_recover`, which first compares the copies of all running nodes.
   ///
   /// Possible data loss: acknowledged writes that this node does not hold are lost. A replica in the last view of the
   /// old chain holds all acknowledged writes. However, only the lost voters know whether there was a later view without
   /// this node. Call the function at a node that was a replica of the old chain until the end. The node may have
   /// restarted since then, with its `directory`. Writes that were not acknowledged may or may not take effect.
   ///
-  /// Required steps: stop all other nodes that voted on the lost chain or were its replicas, and delete their
-  /// directories before you start them again. If such nodes still run behind a network partition, they continue the old
-  /// chain, and the new chain does not receive writes to the old one. The two chains never mix, because they have a
-  /// different genesis and different epochs.
+  /// Nodes of the old chain stop serving it when they reach the new one, and join that: see docs/operating/recovery.md.
+  /// Behind a network partition, they may continue the old chain until then. Nodes up to release 0.4 do not join: stop
+  /// them, and start them again with empty directories.
   ///
   /// This node is the only voter of the new chain. While this node is down, the new chain cannot change its view.
   /// Therefore keep the node's `directory`.
@@ -645,6 +677,10 @@ private:
                                  completion<detail::done_signature> done);
   static void start_force_chain(detail::node_impl& impl, const force_options& how,
                                 completion<detail::force_signature> done);
+  static void start_drain(detail::node_impl& impl, const node_id& which, const drain_options& how,
+                          completion<detail::drain_signature> done);
+  static void start_recover(detail::node_impl& impl, const recover_options& how,
+                            completion<detail::recover_signature> done);
   static void start_can_stop(detail::node_impl& impl, duration timeout, completion<detail::can_stop_signature> done);
   static void start_resize(detail::node_impl& impl, std::size_t size, resize_options how,
                            completion<detail::resize_signature> done);

@@ -46,6 +46,7 @@ artillery_library(admin
     requests/restore_request.cpp
     requests/state_request.cpp
     requests/status_request.cpp
+    requests/life_cycle_request.cpp
     requests/table_request.cpp
     requests/talk_request.cpp
     server.cpp

@@ -39,7 +39,7 @@ std::string problem_of(const config& chains, const node_config& node) {
   if (node.expect == 0) return {};
   if (node.expect == 1 && chains.table == nullptr && (chains.count > replicas_per_node_max || chains.copies > 1))
     return "a single node holds one copy of at most 16 chains: lower the number of chains or copies, or set `expect` "
-           "to 3. `artillery chain resize` adds copies later";
+           "to 3. `artillery resize` adds copies later";
   if (const std::size_t copies = settings_of(chains, node).copies; node.replicas_min > copies)
     return "replicas_min is " + std::to_string(node.replicas_min) + ", but copies is " + std::to_string(copies) +
            ", so no write could succeed; lower replicas_min";

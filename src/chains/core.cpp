@@ -30,6 +30,10 @@ constexpr duration members_known_after = std::chrono::seconds{3};
 constexpr duration own_tag_interval = std::chrono::milliseconds{100};
 constexpr duration retry_interval = std::chrono::seconds{1};
 constexpr duration report_interval = std::chrono::seconds{3};
+/// The queries of witnesses have calls from this one on. Those of users count from 1.
+constexpr call_id witness_calls = call_id{1} << 61U;
+/// A node that has been absent for longer than this is no witness that an accuser fails to reach.
+constexpr duration witness_absence_max = std::chrono::seconds{30};
 
 action::set_route route_of(std::size_t chain, const replication::view& view, const host_list& hosts) {
   action::set_route route{chain, {}, {}};
@@ -65,7 +69,8 @@ void core::set_members(const std::vector<membership::member>& members, time_poin
 
 void core::on_event(const membership::event& what, output& out) {
   if (const auto* query = std::get_if<membership::query>(&what)) {
-    if (query->topic == survey_topic) queries_.push_back(*query);
+    if (query->topic != survey_topic) return;
+    detail::witnesses::is_question(*query) ? witnesses_.on_question(*query) : queries_.push_back(*query);
     return;
   }
   if (std::holds_alternative<membership::user_event>(what) || std::holds_alternative<membership::message>(what)) return;
@@ -75,6 +80,17 @@ void core::on_event(const membership::event& what, output& out) {
 
 void core::ask(replica_question next, std::uint64_t stored_epoch) {
   questions_.emplace_back(std::move(next), stored_epoch);
+}
+
+void core::on_survey(call_id call, std::error_code error, const std::vector<membership::answer>& answers) {
+  calls_.on_answers(call, error, answers);
+  replicas_.on_answers(call, answers);
+  if (rebuild_) rebuild_->on_answers(call, answers);
+  if (call / witness_calls != 1) return;
+  std::vector<std::pair<node_id, std::string>> texts;
+  texts.reserve(answers.size());
+  for (const membership::answer& each : answers) texts.emplace_back(each.from, each.payload.text());
+  witnesses_.on_answers(call - witness_calls, texts);
 }
 
 void core::on_cluster_stored(std::string problem, time_point now) {
@@ -117,7 +133,8 @@ void core::update(const facts& now, output& out) {
   if (settings_.hosts_replicas) report_to_planner(at);
   if (has_new_copy) note_drained();
   if (plans) planner_.update(copy_, hosts_, has_news, at);
-  departure_.update(table(), hosts_, at);
+  testify(at);
+  departure_.update(table(), hosts_, table_problem(now.now).empty(), at);
   calls_.update(copy_, hosts_, table_problem(now.now), at);
   if (!swaps_.empty()) swaps_.update(replicas_, table_problem(now.now), at);
   if (std::exchange(doubts_routes_, false) && doubted_at_ + retry_interval <= now.now) {
@@ -158,6 +175,28 @@ void core::answer_surveys(step& at) {
     bytes answer = asked ? encode_inventory(take_inventory(*asked, at)) : encode_report(report);
     at.act(action::answer_query{std::move(each), std::move(answer)});
   }
+}
+
+void core::testify(step& at) {
+  const auto accuses = [](const auto& each) { return !each.second.status.accused.empty(); };
+  if (witnesses_.is_idle() && std::ranges::none_of(at.facts.replicas, accuses)) return;
+  detail::witness_step asked{settings_.id, at.now()};
+  for (const auto& [chain, own] : at.facts.replicas) {
+    if (own.failure.empty()) asked.replicas.push_back(&own.status);
+  }
+  for (const auto& [id, each] : hosts_.all()) {
+    if (id == settings_.id || (!each.runs && each.absent_since + witness_absence_max <= at.now())) continue;
+    asked.candidates.insert(each.runs ? asked.candidates.begin() : asked.candidates.end(), id);
+  }
+  witnesses_.update(asked);
+  for (detail::witness_step::query& each : asked.queries)
+    at.act(action::ask_members{witness_calls + each.number, std::move(each.to), each.timeout, std::move(each.payload)});
+  for (auto& [question, answer] : asked.answers) at.act(action::answer_query{std::move(question), std::move(answer)});
+  for (const auto& [number, node] : asked.confirmed) {
+    if (const auto share = replication::chain_share::of_number(number))
+      at.act(action::hint{node, replication::peer_hint::confirmed, share->index});
+  }
+  static_cast<void>(at.is_due(asked.wakes_at));
 }
 
 inventory core::take_inventory(const inventory_question& asked, step& at) {

@@ -25,6 +25,7 @@
 #include "chains/table/table_authority.hpp"
 #include "chains/table/table_guard.hpp"
 #include "chains/table/table_writes.hpp"
+#include "node/life_cycle/witnesses.hpp"
 #include "node/node_facts.hpp"
 
 namespace artillery::chains {
@@ -60,11 +61,7 @@ public:
   void on_reply(request_id request, table_reply reply) { replies_.emplace_back(request, std::move(reply)); }
   /// `problem` is empty after success.
   void on_cluster_stored(std::string problem, time_point now);
-  void on_survey(call_id call, std::error_code error, const std::vector<membership::answer>& answers) {
-    calls_.on_answers(call, error, answers);
-    replicas_.on_answers(call, answers);
-    if (rebuild_) rebuild_->on_answers(call, answers);
-  }
+  void on_survey(call_id call, std::error_code error, const std::vector<membership::answer>& answers);
 
   // --- the user; a `call_result` follows for each call ---
   void leave(call_id call, const leave_options& how, time_point now) { departure_.begin(call, how, now); }
@@ -105,6 +102,7 @@ private:
   [[nodiscard]] inventory take_inventory(const inventory_question& asked, step& at);
   void take_questions(step& at);
   void answer_surveys(step& at);
+  void testify(step& at);
   void count(const any_action& what);
   void fence(any_action& what) const;
   void host_replicas(step& at);
@@ -136,6 +134,7 @@ private:
   table_writes table_writes_;
   local_health local_;
   rebuilt_chains rebuilt_;
+  detail::witnesses witnesses_;
   std::optional<rebuild_call> rebuild_;
   detail::random random_;
 

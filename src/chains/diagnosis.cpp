@@ -134,8 +134,7 @@ std::string explain_rebuilding(const table_rows& table, const host_list& hosts, 
   }
   return "the table of views was rebuilt, and waits for the data of " +
          name_chains(known, [](const chain_status& each) { return each.view.epoch == 0; }) + " at " +
-         name_nodes(holders, hosts) +
-         ". Start these nodes. Only if their data is lost, run `artillery chain rebuild` again";
+         name_nodes(holders, hosts) + ". Start these nodes. Only if their data is lost, run `artillery recover` again";
 }
 
 void warn_of_outsiders(const table_rows& table, const host_list& hosts, time_point now, status& into) {
@@ -255,7 +254,8 @@ void warn_of_placement(const settings& own, const placement& loads, status& into
                   " are present and not drained",
               "Start more nodes" + advise_drain(into));
   } else if (loads.is_frozen()) {
-    found.add(finding_code::nodes_absent, "a third of the nodes or more are absent, so no replica moves: " + absent,
+    found.add(finding_code::nodes_absent,
+              "a third of the nodes or more are absent, so replicas move only for repairs: " + absent,
               "Start them, or give them up with " + drains);
   } else if (!absent.empty()) {
     found.add(finding_code::nodes_absent, "these nodes are absent, and are replaced if they stay away: " + absent,
@@ -372,7 +372,7 @@ status status_of(const settings& own, const table_rows& table, const host_list& 
     found.about(own.id).add(finding_code::settings_differ,
                             "the cluster was bootstrapped with " + std::to_string(known.copies) +
                                 " copies, so this node's setting has no effect",
-                            "To change the number, run `artillery chain resize N`");
+                            "To change the number, run `artillery resize N`");
   examine_stalls(table, hosts, known.health.findings);
   warn_of_outsiders(table, hosts, now, known);
   if (!own.id.is_none()) warn_of_placement(own, placement{table, hosts, now - own.replace_after}, known);

@@ -1,6 +1,7 @@
 #include "chains/fuller_copy.hpp"
 
 #include <algorithm>
+#include <string>
 
 #include "chains/rebuild/inventory.hpp"
 
@@ -50,6 +51,64 @@ std::optional<held_copy> copy_beyond(const replication::version& last, std::size
   const replica_report own = report_from(self, chain, answers);
   if (!own.last || !is_fuller(*own.last, last)) return fuller_than({.last = last}, chain, self, answers, hosts);
   return fuller_than(own, chain, self, answers, hosts).value_or(held_copy{self, own.last->seq});
+}
+
+restart_plan plan_restarts(const status& surveyed, const std::set<std::size_t>& hosted) {
+  const auto name_of = [&](const node_id& id) {
+    const auto found = std::ranges::find(surveyed.hosts, id, &host_status::id);
+    return found == surveyed.hosts.end() || found->name.empty() ? to_short_string(id) : found->name;
+  };
+  restart_plan plan;
+  std::string elsewhere;
+  for (std::size_t i = 0; i < surveyed.chains.size(); ++i) {
+    const chain_status& each = surveyed.chains[i];
+    if (each.copies != 0) continue;
+    const std::string chain = "chain " + std::to_string(i);
+    if (each.fuller_copy) {
+      plan.report.fuller_copy = each.fuller_copy->node;
+      elsewhere += " For " + chain + ", " + name_of(each.fuller_copy->node) +
+                   " may have a more complete copy: run the recovery there, or stop it first.";
+    } else if (!hosted.contains(i)) {
+      elsewhere += " This node has no replica of " + chain + ": its status names the nodes to ask or to drain.";
+    } else {
+      plan.chains.push_back(i);
+      plan.report.copies +=
+          (plan.report.copies.empty() ? "This node holds " : " This node holds ") +
+          (each.last_here == 0 ? "no data of " + chain : chain + " up to record " + std::to_string(each.last_here)) +
+          '.';
+    }
+  }
+  if (plan.chains.empty() && elsewhere.empty())
+    return {errc::has_quorum, {recovery_kind::none, "the table and all chains serve; nothing was changed"}};
+  plan.report.kind = recovery_kind::restart;
+  if (plan.chains.empty()) plan.error = plan.report.fuller_copy.is_none() ? errc::not_serving : errc::stale_epoch;
+  plan.report.explanation =
+      (plan.chains.empty()
+           ? "no chain can be recovered at this node; nothing was changed."
+           : "No replica of these chains is left, so they continue with this node's copies. "
+             "Acknowledged writes that only absent nodes have are lost to them, so start all nodes that "
+             "you can first.") +
+      elsewhere;
+  return plan;
+}
+
+recovery_report describe_rebuild(std::error_code error, const rebuild_report& rebuilt) {
+  if (error) return {recovery_kind::rebuild, rebuilt.problem.empty() ? error.message() : rebuilt.problem};
+  recovery_report report{
+      recovery_kind::rebuild,
+      "The table of views is lost, and is rebuilt: each chain continues from the most complete copy "
+      "at a running node. Acknowledged writes that only absent nodes have are lost to the chains, so "
+      "start all nodes that you can first. Such nodes join when they return, and set these writes "
+      "aside."};
+  for (const std::string& each : rebuilt.warnings) report.explanation += " Warning: " + each + '.';
+  for (std::size_t i = 0; i < rebuilt.chains.size(); ++i) {
+    const rebuilt_chain& each = rebuilt.chains[i];
+    report.copies += (i == 0 ? "Chain " : " Chain ") + std::to_string(i) +
+                     (each.last.seq == 0 ? " begins empty."
+                                         : " continues at " + each.holder_name + ", up to record " +
+                                               std::to_string(each.last.seq) + '.');
+  }
+  return report;
 }
 
 }  // namespace artillery::chains

@@ -2,8 +2,11 @@
 
 #include <cstddef>
 #include <optional>
+#include <set>
+#include <system_error>
 #include <vector>
 
+#include "artillery/node/types.hpp"
 #include "chains/diagnosis.hpp"
 
 namespace artillery::chains {
@@ -16,5 +19,16 @@ void find_fuller_copies(const node_id& self, const survey_answers& answers, stat
 [[nodiscard]] std::optional<held_copy> copy_beyond(const replication::version& last, std::size_t chain,
                                                    const node_id& self, const survey_answers& answers,
                                                    const std::vector<host_status>& hosts);
+
+/// What `node::async_recover` does for a cluster whose table is intact.
+struct restart_plan {
+  std::error_code error{};
+  recovery_report report{};
+  std::vector<std::size_t> chains{};  ///< to restart at this node
+};
+/// Restarts the lost chains of which this node has the best copy. `surveyed`: after `find_fuller_copies`. `hosted`: the
+/// chains that have a replica at this node.
+[[nodiscard]] restart_plan plan_restarts(const status& surveyed, const std::set<std::size_t>& hosted);
+[[nodiscard]] recovery_report describe_rebuild(std::error_code error, const rebuild_report& rebuilt);
 
 }  // namespace artillery::chains

@@ -36,9 +36,11 @@ enum class chains_mutation : std::uint8_t {
   keeps_stalled_move,    ///< a move without progress is never abandoned
   plans_while_cut_off,   ///< a node that cannot reach the table remains the planner
   merges_past_page,      ///< a merged scan continues behind the last key of a chain that has more
+  freezes_repairs,       ///< no replica is replaced while a third of the nodes are absent
+  leaves_last_copy,      ///< a node leaves with the last copy of a chain, although another node could take it
 };
 
-inline constexpr std::size_t chains_mutations = static_cast<std::size_t>(chains_mutation::merges_past_page) + 1;
+inline constexpr std::size_t chains_mutations = static_cast<std::size_t>(chains_mutation::leaves_last_copy) + 1;
 inline constexpr auto chains_mutation_names = detail::enumerator_names<chains_mutation, chains_mutations>();
 
 }  // namespace artillery::chains

@@ -116,7 +116,7 @@ std::optional<call_result> operator_calls::drain(call_id call, open_call& open, 
                        "too few nodes: all copies need " + std::to_string(needed) + ", and only " +
                            std::to_string(remaining) +
                            " others are present and not drained. Start more nodes first, or lower the number of copies "
-                           "with `artillery chain resize N`"};
+                           "with `artillery resize N`"};
   }
   table_update update;
   node_row next = row->second;

@@ -5,16 +5,17 @@ set(core_sources chain_lives.cpp chain_tags.cpp core.cpp keys_tag.cpp module_con
   diagnosis/replica_answer.cpp diagnosis/replica_metrics.cpp diagnosis/replica_survey.cpp diagnosis/slow_machines.cpp
   diagnosis/finding_codec.cpp diagnosis/finding_survey.cpp diagnosis/findings.cpp diagnosis/node_findings.cpp
   diagnosis/replica_findings.cpp diagnosis/status_texts.cpp
-  diagnosis/status_report.cpp diagnosis/write_remark.cpp diagnosis/log_copies.cpp procedures/machine_census.cpp
+  diagnosis/status_report.cpp diagnosis/write_remark.cpp diagnosis/log_copies.cpp
   size_record.cpp diagnosis/pending_changes.cpp procedures/resize_checks.cpp procedures/resize_procedure.cpp
-  procedures/shrink_procedure.cpp procedures/size_census.cpp procedures/size_keeper.cpp procedures/staying_replicas.cpp
+  procedures/shrink_procedure.cpp procedures/peer_survey.cpp procedures/size_keeper.cpp procedures/staying_replicas.cpp
   voter_roll.cpp procedures/voter_plan.cpp procedures/voter_keeper.cpp procedures/replica_mover.cpp procedures/tail_request.cpp
-  procedures/chain_answers.cpp procedures/chain_bootstrap.cpp procedures/chain_conflicts.cpp procedures/replica_table.cpp
-  procedures/private_register.cpp procedures/resized_chain_check.cpp
-  procedures/chain_contact.cpp procedures/copy_answers.cpp procedures/departure.cpp procedures/force_procedure.cpp
+  procedures/chain_bootstrap.cpp procedures/chain_conflicts.cpp procedures/replica_table.cpp
+  procedures/private_register.cpp
+  procedures/chain_contact.cpp procedures/copy_answers.cpp procedures/force_procedure.cpp
   procedures/formation.cpp procedures/key_changes.cpp procedures/key_monitor.cpp procedures/leave_procedure.cpp
   procedures/loss_recovery.cpp procedures/replace_procedure.cpp procedures/route_keeper.cpp procedures/stop_check.cpp
-  procedures/original_probe.cpp procedures/root_recovery.cpp)
+  procedures/original_probe.cpp procedures/root_recovery.cpp procedures/succession.cpp procedures/recover_procedure.cpp
+  procedures/drain_procedure.cpp life_cycle/copy_policy.cpp life_cycle/peer_report.cpp life_cycle/witnesses.cpp)
 set(io_sources io/action_runner.cpp io/calls.cpp io/feed_hints.cpp io/node.cpp io/node_directory.cpp
   io/resize_calls.cpp io/node_driver.cpp io/node_life.cpp io/node_modules.cpp io/offline_backup.cpp io/part_configs.cpp io/replicated_log.cpp
   io/directory_layout.cpp io/restore_backup.cpp io/restored_data.cpp io/clone_guard.cpp io/seeds.cpp io/start_check.cpp)

@@ -28,6 +28,7 @@ chain_lives::chain_lives(const std::vector<membership::member>& members, const r
       if (const auto tag = parse_replica_tag(replica->second)) {
         one.incarnation = tag->incarnation;
         one.keeps_vote = tag->keeps_vote;
+        one.expect = tag->expect;
         // Its voter listens at the address of its membership. This node may reach that only at another one.
         const bool is_same = tag->at.with_port(0) == each.at.with_port(0);
         const endpoint& host = is_same && !each.reached_at.is_none() ? each.reached_at : tag->at;
@@ -38,6 +39,7 @@ chain_lives::chain_lives(const std::vector<membership::member>& members, const r
     if (chain != each.tags.end()) {
       const auto tag = parse_chain_tag(chain->second);
       if (tag) one.genesis = tag->genesis;
+      one.waits = tag && tag->waits;
     }
     lives_.push_back(std::move(one));
   }
@@ -82,6 +84,16 @@ bool chain_lives::is_of_other_chain(const node_id& who) const noexcept {
   return one != nullptr && own != nullptr && one->genesis != 0 && own->genesis != 0 && one->genesis != own->genesis;
 }
 
+std::uint64_t chain_lives::genesis_of(const node_id& who) const noexcept {
+  const life* const one = find(who);
+  return one == nullptr ? 0 : one->genesis;
+}
+
+std::size_t chain_lives::expect_of(const node_id& who) const noexcept {
+  const life* const one = find(who);
+  return one == nullptr ? 0 : one->expect;
+}
+
 bool chain_lives::keeps_vote(const node_id& who) const noexcept {
   const life* const one = find(who);
   return one == nullptr || one->keeps_vote;
@@ -120,6 +132,14 @@ std::vector<node_id> chain_lives::of_a_chain() const {
   std::vector<node_id> all;
   for (const life& one : lives_) {
     if (one.genesis != 0 && one.is_present()) all.push_back(one.node);
+  }
+  return all;
+}
+
+std::vector<node_id> chain_lives::waiting() const {
+  std::vector<node_id> all;
+  for (const life& one : lives_) {
+    if (one.waits && one.is_present()) all.push_back(one.node);
   }
   return all;
 }

@@ -47,6 +47,10 @@ public:
   [[nodiscard]] bool has_lost_vote(const replication::member& voter) const noexcept;
   /// Returns true if that node and this one belong to different chains.
   [[nodiscard]] bool is_of_other_chain(const node_id& who) const noexcept;
+  /// Returns the genesis of the chain that the node belongs to; 0: none.
+  [[nodiscard]] std::uint64_t genesis_of(const node_id& who) const noexcept;
+  /// Returns the `expect` that the node publishes; 0: none.
+  [[nodiscard]] std::size_t expect_of(const node_id& who) const noexcept;
   /// Returns false if the node has no directory, so that its vote is lost when it stops.
   [[nodiscard]] bool keeps_vote(const node_id& who) const noexcept;
   /// Returns true if the node was a member and has failed, or cannot be reached. A node that left did not fail.
@@ -59,6 +63,8 @@ public:
   [[nodiscard]] std::vector<replication::voter_address> possible_voters(const replication::view& chain) const;
   /// Returns the present nodes that vote on a chain or were a replica of it. They need a copy of its data.
   [[nodiscard]] std::vector<node_id> of_a_chain() const;
+  /// Returns the present nodes that wait for the chain of their directories, or have stopped serving theirs.
+  [[nodiscard]] std::vector<node_id> waiting() const;
   /// Returns all present nodes except this one that host a replica, of whatever chain.
   [[nodiscard]] std::vector<node_id> other_hosts() const;
   /// Returns all nodes except this one that host a replica and did not leave, also failed ones. They may hold a copy.
@@ -94,6 +100,8 @@ private:
     std::optional<endpoint> votes_at;
     std::optional<endpoint> replica_at;
     std::optional<member_keys> keys;
+    std::size_t expect = 0;
+    bool waits = false;
 
     [[nodiscard]] bool is_present() const noexcept;
   };

@@ -2,12 +2,13 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <utility>
 #include <variant>
 
+#include "node/chain_tags.hpp"
 #include "node/diagnosis/advice.hpp"
 #include "node/diagnosis/finding_codec.hpp"
-#include "node/diagnosis/log_copies.hpp"
 #include "node/diagnosis/slow_machines.hpp"
 #include "node/keys_tag.hpp"
 #include "node/peer_hints.hpp"
@@ -39,6 +40,8 @@ node_core::node_core(node_settings settings, membership::tag_map tags, const joi
       private_{draws, facts.now},
       force_{facts.now},
       root_{facts.now},
+      succession_{facts.stored_lineage},
+      recover_{facts.now},
       size_{facts.stored_size},
       user_tags_{std::move(tags)},
       own_address_{facts.self.at} {}
@@ -54,7 +57,8 @@ bool node_core::on_event(const membership::event& what, time_point now, node_out
   }
   if (const auto* query = std::get_if<membership::query>(&what)) {
     if (!is_for_nodes(query->topic)) return true;
-    queries_.push_back(*query);
+    const bool is_for_witness = query->topic == node_config::ping_topic && witnesses::is_question(*query);
+    is_for_witness ? witnesses_.on_question(*query) : queries_.push_back(*query);
     needs_update_ = true;
     return false;
   }
@@ -109,9 +113,12 @@ void node_core::on_event(const replication::event& what, time_point now, node_ou
 
 void node_core::on_reply(node_reply reply) {
   needs_update_ = true;
+  if (reply.of.asks == ticket::question::report) {
+    for (const auto& [from, text] : reply.answers) size_.learn(decode_peer_report(text).value_or(peer_report{}).known);
+  }
   switch (reply.of.to) {
     case ticket::owner::formation: return formation_.on_reply(reply);
-    case ticket::owner::resized_check:
+    case ticket::owner::private_check:
     case ticket::owner::sharing: return private_.on_reply(reply);
     case ticket::owner::contact: return contact_.on_reply(reply);
     case ticket::owner::recovery: return recovery_.on_reply(std::move(reply));
@@ -119,22 +126,17 @@ void node_core::on_reply(node_reply reply) {
     case ticket::owner::force: return force_.on_reply(std::move(reply));
     case ticket::owner::replace: return replace_.on_reply(reply);
     case ticket::owner::voters: return voters_.on_reply(reply);
-    case ticket::owner::stop_check: return stop_check_.on_reply(std::move(reply));
+    case ticket::owner::stop_check: return stop_check_.on_reply(reply);
     case ticket::owner::survey: return survey_.on_reply(std::move(reply));
     case ticket::owner::resize:
-    case ticket::owner::shrink:
-    case ticket::owner::size_write: return on_size_reply(reply);
+    case ticket::owner::size_write: return resize_.on_reply(reply);
+    case ticket::owner::shrink: return shrink_.on_reply(reply);
     case ticket::owner::findings: return remote_.on_reply(std::move(reply));
-    case ticket::owner::root: return root_.on_reply(reply);
-    case ticket::owner::census: leave_.on_census(reply); return replace_.on_census(reply);
+    case ticket::owner::succession: return succession_.on_reply(reply);
+    case ticket::owner::drain: return drain_.on_reply(reply);
+    case ticket::owner::recover: return recover_.on_reply(reply);
+    case ticket::owner::witnesses: return witnesses_.on_answers(reply.of.number, reply.answers);
   }
-}
-
-void node_core::on_size_reply(const node_reply& reply) {
-  for (const auto& [from, text] : reply.answers) {
-    if (const auto answer = decode_size_answer(text)) size_.learn(answer->known);
-  }
-  reply.of.to == ticket::owner::shrink ? shrink_.on_reply(reply) : resize_.on_reply(reply);
 }
 
 void node_core::set_chains_tag(std::string rest) {
@@ -184,6 +186,21 @@ void node_core::confirm_size(call_id call, std::size_t size, duration timeout) {
   needs_update_ = true;
 }
 
+void node_core::drain(call_id call, const node_id& which, const drain_options& how, time_point now) {
+  drain_.begin(call, which, how, now);
+  needs_update_ = true;
+}
+
+void node_core::recover(const recover_call& call, time_point now) {
+  recover_.begin(call, now);
+  needs_update_ = true;
+}
+
+void node_core::cancel(call_id call) {
+  resize_.cancel(call);
+  recover_.cancel(call);
+}
+
 void node_core::check_stop(call_id call, duration timeout) {
   stop_check_.begin(call, timeout);
   needs_update_ = true;
@@ -201,18 +218,23 @@ void node_core::update(node_facts facts, node_output& out) {
   node_step step{settings_, std::move(facts), out};
   needs_update_ = false;
   step.is_leaving = leave_.is_requested();
+  step.others_leaving = leave_.others_leaving();
+  succession_.describe(step);
   size_.describe(step);
   own_address_ = step.facts.self.at;
   relies_on_other_disks_ =
       !settings_.stores_objects && step.facts.replica.view.storage != replication::storage_mode::memory;
   if (const auto moved = routes_.update(step)) formation_.move(*moved);
   keys_.update(step);
-  if (settings_.chains != 0 && settings_.has_replica() && !step.facts.is_private) recover_root(step);
-  if (settings_.has_own_chain && !root_.is_leaving()) update_chain(step);
+  recover_chain(step);
+  if (settings_.has_own_chain && !succession_.is_joining()) update_chain(step);
+  recover_.complete_forces(step);
+  testify(step);
   size_.update(step, formation_.bootstrap().chain().value_or(0));
   shrink_.update(step);
   publish_tags(step);
   replace_.update(step, contact_.is_serving());
+  drain_.update(step, contact_.is_serving());
   if (contact_.is_serving() && !leave_.is_going()) voters_.update(step);
   leave_.update(step);
   resize_.update(step, contact_.is_serving());
@@ -227,7 +249,8 @@ void node_core::update(node_facts facts, node_output& out) {
 
 bool node_core::examines_health() const noexcept {
   const auto asks = [](const membership::query& each) { return each.payload.text() == findings_question; };
-  return !stop_check_.is_idle() || remote_.has_reply() || std::ranges::any_of(queries_, asks);
+  const bool may_resign = leave_.is_requested() && !leave_.is_going();
+  return may_resign || !stop_check_.is_idle() || remote_.has_reply() || std::ranges::any_of(queries_, asks);
 }
 
 /// The check asks the other nodes again, and the data chains have a check of their own.
@@ -239,11 +262,43 @@ void node_core::check_stops(node_step& step) {
   stop_check_.update(step, status_of(settings_, known, step.facts).stop_remark);
 }
 
-void node_core::recover_root(node_step& step) {
-  root_.update(step, formation_.bootstrap(), recovery_.conflict().has_value(), force_);
-  const auto next = root_.leave_if_replaced(step, formation_.bootstrap(), table_in_tag(chains_tag_));
-  if (next || root_.is_leaving()) contact_.leave_chain(step);
+void node_core::recover_chain(node_step& step) {
+  const chain_bootstrap& chain = formation_.bootstrap();
+  const bool has_lost_data = recovery_.conflict().has_value();
+  recover_.update(step, {chain.chain() || chain.earlier(), has_lost_data, force_, succession_});
+  if (!settings_.has_replica() || step.facts.is_private) return;
+  if (settings_.chains != 0) root_.update(step, chain, has_lost_data, succession_.is_detached(), force_);
+  // A force replaces the register, which must not be left meanwhile.
+  if (settings_.chains == 0 && force_.is_active() && !succession_.is_joining()) return;
+  const auto next = succession_.update(step, chain, table_in_tag(chains_tag_));
+  if (next || succession_.is_detached()) {
+    contact_.leave_chain(step);
+    recovery_.update(step, false);
+  }
   if (next) formation_.join_chain(step, *next);
+}
+
+/// The voters are the best witnesses, since a change of the view needs them anyway.
+void node_core::testify(node_step& step) {
+  if (witnesses_.is_idle() && step.facts.replica.accused.empty()) return;
+  witness_step asked{settings_.id, step.now, {&step.facts.replica}};
+  for (const replication::member& each : step.facts.replica.view.voters) {
+    const node_id& who = each.id.node;
+    if (!step.lives.is_own(who) && (step.lives.is_present(who) || step.lives.has_failed(who)))
+      asked.candidates.push_back(who);
+  }
+  std::ranges::copy(step.lives.others(), std::back_inserter(asked.candidates));
+  witnesses_.update(asked);
+  for (witness_step::query& each : asked.queries) {
+    step.act(action::ask_members{{ticket::owner::witnesses, each.number},
+                                 std::string{node_config::ping_topic},
+                                 std::move(each.payload),
+                                 std::move(each.to),
+                                 each.timeout});
+  }
+  for (auto& [question, answer] : asked.answers) step.act(action::answer_query{std::move(question), std::move(answer)});
+  for (const auto& each : asked.confirmed) step.act(action::hint{each.second, replication::peer_hint::confirmed});
+  if (asked.wakes_at != time_point::max()) step.wake_at(asked.wakes_at);
 }
 
 void node_core::update_chain(node_step& step) {
@@ -252,7 +307,11 @@ void node_core::update_chain(node_step& step) {
   if (forced == force_procedure::progress::has_chain) {
     formation_.replace_chain(step);
     size_.pass_on_to(step.facts.votes.genesis);
+    succession_.on_forced(step.facts.votes.genesis, force_.inherited(), step);
+    // The size of the new chain would otherwise be the `expect` of its only voter.
+    if (force_.inherited().size > settings_.expect) resize_.request(force_.inherited().size);
   }
+  if (succession_.is_stopped()) return;
   if (contact_.has_passed_on_voters()) formation_.knows_voters();
   formation_.update(step);
   if (step.genesis != 0 && step.genesis == formation_.bootstrap().private_name())
@@ -261,13 +320,16 @@ void node_core::update_chain(node_step& step) {
   if (private_.conflict()) root_.refuse();
   if (contact_.update(step, formation_)) formation_.reached(step);
   contact_.serve(step, formation_);
-  recovery_.update(step, formation_.bootstrap().chain().has_value());
+  recovery_.update(step, formation_.bootstrap().chain() && !private_.conflict());
 }
 
 void node_core::publish_tags(node_step& step) {
   if (leave_.is_going()) return;  // a member that has left cannot change its tags
   membership::tag_map tags = user_tags_;
   tags.merge(formation_.tags(step));
+  // Clients and spares change to the successor once no node publishes the former chain.
+  if (succession_.is_detached() && settings_.chains == 0)
+    tags.insert_or_assign(std::string{node_config::chain_tag}, to_string(chain_tag{.list = {}, .waits = true}));
   if (settings_.chains != 0) publish_as_root(tags, settings_.chains, chains_tag_);
   if (step.facts.keys) tags.insert_or_assign(std::string{node_config::keys_tag}, to_string(*step.facts.keys));
   // A node without a replica has no space reserved for this tag.
@@ -285,15 +347,7 @@ void node_core::answer_queries(node_step& step) {
   for (membership::query& asked : std::exchange(queries_, {})) {
     std::optional<bytes> answer;
     if (asked.topic == node_config::ping_topic) {
-      const bool asks_for_copy = asked.payload.text() == chain_answers::question;
-      answer = asks_for_copy
-                   ? chain_answers::answer_of(step.is_chain_replica() ? here.view.epoch : 0, here.is_storage_blocked())
-                   : bytes{};
-      if (asks_for_copy && step.is_chain_replica() && is_incomplete(here.machine))
-        answer = chain_answers::answer_without_log(*here.machine);
-      if (asked.payload.text() == machine_census::question)
-        answer = bytes{std::string{machine_census::answer_of(here, leave_.is_requested())}};
-      if (asked.payload.text() == size_census::question) answer = encode_size_answer(size_answer_of(step));
+      answer = answer_survey(asked.payload.text(), step).value_or(bytes{});
       if (asked.payload.text() == replica_answer::question) answer = bytes{to_string(replica_answer_of(here))};
       if (asked.payload.text() == findings_question)
         answer = encode_findings(status_of(settings_, report_, step.facts).health.findings, settings_.id,
@@ -321,12 +375,18 @@ void node_core::diagnose(node_step& step) {
   }
   const std::vector<std::string> slow = explain_slow_machines(survey_.figures(), step.facts.replica, step.lives);
   if (!slow.empty() || !step.facts.replica.disk_remark.empty()) routes_.excuse_relayed_votes(step.now);
-  const std::optional<chain_conflict>& refusal = private_.conflict() ? private_.conflict() : formation_.conflict();
+  const std::optional<chain_conflict>& refusal = private_.conflict()      ? private_.conflict()
+                                                 : succession_.conflict() ? succession_.conflict()
+                                                                          : formation_.conflict();
   diagnosis_.update({formation_.bootstrap(), formation_.former_cluster(), refusal, recovery_.conflict(),
                      twins_.conflict(), contact_.is_serving(), recovery_.is_returning(step.now), slow},
                     step);
   report_ = {diagnosis_.state(),    diagnosis_.remark(), leave_.remark(),   formation_.bootstrap().malformed(),
              contact_.is_serving(), survey_.figures(),   diagnosis_.code(), remote_.findings()};
+  if (report_.remark.empty() && !succession_.stopped_nodes().empty()) {
+    report_.remark = explain_stopped_nodes(succession_.stopped_nodes(), step.lives);
+    report_.code = finding_code::chain_conflict;
+  }
 }
 
 }  // namespace artillery::detail

@@ -12,13 +12,16 @@
 #include "node/diagnosis/replica_survey.hpp"
 #include "node/diagnosis/status_report.hpp"
 #include "node/diagnosis/twin_watch.hpp"
+#include "node/life_cycle/witnesses.hpp"
 #include "node/procedures/chain_contact.hpp"
+#include "node/procedures/drain_procedure.hpp"
 #include "node/procedures/force_procedure.hpp"
 #include "node/procedures/formation.hpp"
 #include "node/procedures/key_monitor.hpp"
 #include "node/procedures/leave_procedure.hpp"
 #include "node/procedures/loss_recovery.hpp"
 #include "node/procedures/private_register.hpp"
+#include "node/procedures/recover_procedure.hpp"
 #include "node/procedures/replace_procedure.hpp"
 #include "node/procedures/resize_procedure.hpp"
 #include "node/procedures/root_recovery.hpp"
@@ -26,6 +29,7 @@
 #include "node/procedures/shrink_procedure.hpp"
 #include "node/procedures/size_keeper.hpp"
 #include "node/procedures/stop_check.hpp"
+#include "node/procedures/succession.hpp"
 #include "node/procedures/voter_keeper.hpp"
 
 namespace artillery::detail {
@@ -69,8 +73,10 @@ public:
   /// The result has the pending changes in `resized.reason`.
   void wait_settled(call_id call, duration timeout);
   void confirm_size(call_id call, std::size_t size, duration timeout);
-  /// Ends one of these three calls without a result.
-  void cancel_resize(call_id call) { resize_.cancel(call); }
+  void drain(call_id call, const node_id& which, const drain_options& how, time_point now);
+  void recover(const recover_call& call, time_point now);
+  /// Ends a resize, a wait, a confirmation or a recovery without a result.
+  void cancel(call_id call);
   void check_stop(call_id call, duration timeout);
   void survey(call_id call);
 
@@ -85,10 +91,10 @@ public:
 
 private:
   void on_message(const membership::message& said, time_point now, node_output& out);
-  void on_size_reply(const node_reply& reply);
   void pass_hint(action::hint what, node_output& out) const;
   void update_chain(node_step& step);
-  void recover_root(node_step& step);
+  void recover_chain(node_step& step);
+  void testify(node_step& step);
   void publish_tags(node_step& step);
   void answer_queries(node_step& step);
   void diagnose(node_step& step);
@@ -104,6 +110,10 @@ private:
   leave_procedure leave_;
   force_procedure force_;
   root_recovery root_;
+  succession succession_;
+  recover_procedure recover_;
+  drain_procedure drain_;
+  witnesses witnesses_;
   replace_procedure replace_;
   resize_procedure resize_;
   size_keeper size_;

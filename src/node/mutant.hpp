@@ -26,7 +26,7 @@ enum class node_mutation : std::uint8_t {
   forgets_size,             ///< a chain that begins again loses its size
   settles_unasked,          ///< a wait for the chain to settle relies on what its own node knows
   resizes_beyond_nodes,     ///< a size above the available nodes is accepted
-  replaces_voter_early,     ///< an absent voter is replaced before `replace_after` has passed
+  replaces_voter_early,     ///< a voter that still has its replica is replaced before `replace_after` has passed
   swaps_two_voters,         ///< one hand-over replaces two voters
   removes_absent_voter,     ///< an absent voter is removed without a successor
   ignores_replace_voters,   ///< absent voters are replaced although that is switched off
@@ -37,9 +37,18 @@ enum class node_mutation : std::uint8_t {
   health_ignores_outage,    ///< no finding is critical while a node has no chain
   health_counts_spares,     ///< a finding about missing copies stays as long as the cluster has a spare node
   client_uses_any_chain,    ///< the client of a node adopts each view with a higher epoch, even one of another chain
+  serves_when_superseded,   ///< a node goes on serving a chain that a recovery has replaced
+  lone_node_ignores_chain,  ///< a re-imaged node serves a private chain beside its cluster
+  sizes_by_own_expect,      ///< each node takes the size of a chain that stores none from its own `expect`
+  votes_stay_behind,        ///< a voter without a replica keeps its vote until `replace_after` has passed
+  leaves_with_majority,     ///< a node leaves although the majority needs its vote, and a successor exists
+  leaves_as_leader,         ///< a node leaves without resigning from its term
+  bars_replaced_node,       ///< the chain never admits a node again that was replaced
+  evicts_without_witness,   ///< a replica becomes the only one by its own accusation
+  settles_without_log,      ///< a replica counts as complete while its state machine catches up
 };
 
-inline constexpr std::size_t node_mutations = static_cast<std::size_t>(node_mutation::client_uses_any_chain) + 1;
+inline constexpr std::size_t node_mutations = static_cast<std::size_t>(node_mutation::settles_without_log) + 1;
 inline constexpr auto node_mutation_names = enumerator_names<node_mutation, node_mutations>();
 
 }  // namespace artillery::detail

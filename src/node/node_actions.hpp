@@ -10,6 +10,7 @@
 
 #include "artillery/node/types.hpp"
 #include "artillery/replication/voters.hpp"
+#include "node/life_cycle/lineage.hpp"
 #include "node/size_record.hpp"
 
 // What the core of a node asks its driver to do, and the results that the driver passes back.
@@ -24,7 +25,7 @@ struct ticket {
   enum class owner : std::uint8_t {
     formation,
     sharing,
-    resized_check,
+    private_check,
     contact,
     recovery,
     leave,
@@ -36,13 +37,18 @@ struct ticket {
     resize,
     shrink,
     size_write,
-    census,
     findings,
-    root
+    succession,
+    drain,
+    recover,
+    witnesses
   };
+  /// Tells the queries of one round of a `peer_survey` apart.
+  enum class question : std::uint8_t { none, report, epoch, machine, position };
 
   owner to{};
   std::uint64_t number = 0;  ///< has a meaning only for the owner
+  question asks{};
 };
 
 /// Result of an action with a ticket.
@@ -103,6 +109,14 @@ struct hint {
 };
 struct retire {};
 struct cancel_retire {};
+/// See `replication::core::forget_view`.
+struct forget_view {};
+/// See `replication::core::rename`.
+struct rename_replica {};
+/// With true, the replicated log ends its term after the entries that it has accepted, and begins no other one.
+struct resign {
+  bool resigns;
+};
 struct change_view {
   replication::view_change what;
   duration timeout;
@@ -168,6 +182,11 @@ struct store_genesis {
   std::optional<ticket> reply{};
 };
 
+/// Writes the file `register/lineage`.
+struct store_lineage {
+  lineage known;
+};
+
 // --- the client, and the user's reads and writes ---
 struct start_client {
   std::vector<endpoint> contacts;
@@ -214,24 +233,24 @@ struct want_replicas {
 
 }  // namespace action
 
-using node_action =
-    std::variant<action::set_tags, action::send_message, action::ask_members, action::answer_query, action::use_key,
-                 action::leave_cluster, action::move_replica, action::set_detours, action::hint, action::retire,
-                 action::cancel_retire, action::found_private_register, action::share_register, action::change_view,
-                 action::locate_voters, action::found_register, action::use_voters, action::follow_voters,
-                 action::pass_vote, action::read_register, action::change_voter, action::force_register,
-                 action::force_from_copy, action::store_genesis, action::start_client, action::move_client,
-                 action::bind_client, action::drop_client, action::probe_chain, action::serve_calls,
-                 action::refuse_calls, action::leave_register, action::write_size, action::store_size,
-                 action::want_replicas>;
+using node_action = std::variant<
+    action::set_tags, action::send_message, action::ask_members, action::answer_query, action::use_key,
+    action::leave_cluster, action::move_replica, action::set_detours, action::hint, action::retire,
+    action::cancel_retire, action::found_private_register, action::share_register, action::change_view,
+    action::locate_voters, action::found_register, action::use_voters, action::follow_voters, action::pass_vote,
+    action::read_register, action::change_voter, action::force_register, action::force_from_copy, action::store_genesis,
+    action::start_client, action::move_client, action::bind_client, action::drop_client, action::probe_chain,
+    action::serve_calls, action::refuse_calls, action::leave_register, action::write_size, action::store_size,
+    action::want_replicas, action::forget_view, action::rename_replica, action::resign, action::store_lineage>;
 
 /// Completes a call of the user.
 struct call_result {
   call_id call = 0;
   std::error_code error{};
   forced_chain forced{};
-  std::string stop_remark{};
+  std::string text{};  ///< of a stop check, or the cause of a failed drain
   resize_result resized{};
+  recovery_report recovery{};
 };
 
 /// The output of a node's core. The driver handles the members in this order. It publishes the core's report before the

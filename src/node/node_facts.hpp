@@ -11,6 +11,7 @@
 #include "artillery/node/keys.hpp"
 #include "artillery/node/types.hpp"
 #include "artillery/replication/voters.hpp"
+#include "node/life_cycle/lineage.hpp"
 #include "node/size_record.hpp"
 
 // What the core of a node knows about its configuration and its modules.
@@ -39,10 +40,6 @@ struct node_settings {
 
   /// Such a node also runs a `quorum_authority`. It need not be a voter of its chain.
   [[nodiscard]] bool has_replica() const noexcept { return expect != 0; }
-  /// Returns the size of a chain that stores none. `expect` 1 is the default, and says nothing about a shared chain.
-  [[nodiscard]] std::size_t default_size(const replication::view& own) const noexcept {
-    return expect == 1 && !own.voters.empty() ? own.voters.size() : expect;
-  }
 };
 
 /// What the component `chains` contributes to the health of a node.
@@ -63,6 +60,7 @@ struct node_facts {
 
   // --- the directory ---
   size_record stored_size;               ///< as of the last `action::store_size` before this start
+  lineage stored_lineage;                ///< likewise
   std::vector<std::string> unused_logs;  ///< folders with objects that this configuration does not use
   bool has_unused_data = false;          ///< one of these folders has writes
   bool had_damaged_log = false;          ///< at this start, or at any if the node has no record of its chain

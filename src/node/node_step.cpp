@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/chain_role.hpp"
+#include "node/mutant.hpp"
 
 namespace artillery::detail {
 
@@ -13,7 +14,8 @@ node_step::node_step(const node_settings& configured, node_facts known, node_out
       now{facts.now},
       lives{lives_of(settings, facts)},
       out{output},
-      known_size{facts.stored_size.size.follows(facts.replica.size) ? facts.stored_size.size : facts.replica.size} {}
+      known_size{facts.stored_size.size.follows(facts.replica.size) ? facts.stored_size.size : facts.replica.size},
+      unresized_size_{unresized_size(settings, newest_view(), lives)} {}
 
 const replication::view& node_step::newest_view() const noexcept {
   const bool is_own_newer = settings.has_replica() && facts.replica.view.epoch >= facts.client_view.epoch;
@@ -51,6 +53,16 @@ void node_step::wake_at(time_point when) noexcept {
 bool node_step::has_reached(time_point when) noexcept {
   if (now < when) wake_at(when);
   return now >= when;
+}
+
+std::size_t unresized_size(const node_settings& settings, const replication::view& chain,
+                           const chain_lives& lives) noexcept {
+  if (chain.voters.empty() || (mutant(node_mutation::sizes_by_own_expect) && settings.expect > 1))
+    return settings.expect;
+  std::size_t expected = node_config::expect_max;
+  for (const replication::member& each : chain.voters)
+    expected = std::min(expected, lives.is_own(each.id.node) ? settings.expect : lives.expect_of(each.id.node));
+  return std::max(expected, chain.voters.size());
 }
 
 chain_lives lives_of(const node_settings& settings, const node_facts& facts) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,9 +26,7 @@ public:
   [[nodiscard]] endpoint published(const endpoint& bound) const { return facts.self.at.with_port(bound.port()); }
 
   /// Returns the number of replicas that the chain should have. It may be outdated: only `staying` permits a shrink.
-  [[nodiscard]] std::size_t size() const noexcept {
-    return is_resized() ? known_size.replicas : settings.default_size(facts.replica.view);
-  }
+  [[nodiscard]] std::size_t size() const noexcept { return is_resized() ? known_size.replicas : unresized_size_; }
   [[nodiscard]] bool is_resized() const noexcept { return known_size.serial != 0; }
   /// Whether a resize may still drop replicas or voters. No other procedure should move a replica meanwhile.
   [[nodiscard]] bool is_shrinking() const noexcept;
@@ -49,6 +48,8 @@ public:
   const chain_lives lives;
   node_output& out;
   bool is_leaving = false;
+  std::set<node_id> others_leaving;        ///< they have asked to be dropped; set by the core
+  detail::lineage lineage;                 ///< set by `succession`
   std::uint64_t genesis = 0;               ///< of the chain that the node uses, or used last; set by `size_keeper`
   replication::chain_size known_size;      ///< set by `size_keeper`
   std::vector<node_id> confirmed_staying;  ///< set by `shrink_procedure`
@@ -56,8 +57,13 @@ public:
 
 private:
   std::optional<time_point> deadline_;
+  std::size_t unresized_size_;
 };
 
+/// Returns the size of a chain that stores none: the number of its voters, or more if all of them expect more. So all
+/// nodes compute the same one, and only a resize lowers it.
+[[nodiscard]] std::size_t unresized_size(const node_settings& settings, const replication::view& chain,
+                                         const chain_lives& lives) noexcept;
 /// Returns the members of the cluster, with all nodes whose messages arrive under other keys.
 [[nodiscard]] chain_lives lives_of(const node_settings& settings, const node_facts& facts);
 /// Returns the address at which this machine itself reaches a socket that is bound to `at`. Not every router passes

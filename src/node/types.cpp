@@ -185,6 +185,17 @@ std::string_view to_string(chain_conflict::reason reason) noexcept {
   return {};
 }
 
+std::string_view to_string(recovery_kind kind) noexcept {
+  switch (kind) {
+    case recovery_kind::none: break;
+    case recovery_kind::restart: return "restart";
+    case recovery_kind::force: return "force";
+    case recovery_kind::rebuild: return "rebuild";
+    case recovery_kind::keep: return "keep";
+  }
+  return "none";
+}
+
 std::string_view to_string(chain_state state) noexcept {
   switch (state) {
     case chain_state::waiting: return "waiting";

@@ -790,6 +790,12 @@ void core::begin_anew(std::uint64_t incarnation, const step_context& given) {
   authority_.ask_newest(step);
 }
 
+void core::rename(const step_context& given) {
+  if (!place_.is_managed() || place_.view().epoch != 0) return;
+  place_.remove();
+  begin_anew(next_incarnation(), given);
+}
+
 void core::forget_view(const step_context& given) {
   const replica_step step = make_step(given);
   if (!place_.is_managed()) return;
@@ -916,9 +922,11 @@ void core::poll_repair(const replica_step& step) {
     // Every replica has adopted the first epoch. There may be data from the next one on.
     if (!ends_first_epoch && !is_outdated) return;
     if (auto other = in_use(place_.view(), settings_.next_storage(place_))) propose(std::move(*other), step);
-  } else if (detector_.health().may_drop(*next, links_, joins_, step)) {
-    propose(std::move(*next), step);
+    return;
   }
+  // Both take time, so they run side by side.
+  const bool is_witnessed = detector_.health().is_witnessed(*next, joins_, step);
+  if (detector_.health().may_drop(*next, links_, joins_, step) && is_witnessed) propose(std::move(*next), step);
 }
 
 /// Returns whether it has proposed a view.
@@ -975,6 +983,7 @@ void core::change(request_id request, const view_change& what, std::optional<tim
 
 void core::hint(const node_id& about, peer_hint what, const step_context& given) {
   const replica_step step = make_step(given);
+  if (what == peer_hint::confirmed) return detector_.health().confirm(about);
   reconfiguration_.hint(about, what, step.now);
   if (what != peer_hint::doubted) ledger_.note_member(about, what != peer_hint::present);
   if (!place_.is_replica()) return;
@@ -1514,6 +1523,7 @@ replica_status core::status() const {
   now.value_size_set_by = takes.set_by;
   now.without_storage = settings_.without_storage();
   now.readmissions = reconfiguration_.readmissions();
+  now.accused = detector_.health().accused();
   now.stored_epoch = persistence_.stored_epoch();
   now.restored = place_.view().epoch == 0 && is_epoch_of_restored(now.stored_epoch) ? now.stored_epoch + 1 : 0;
   // A node must not bootstrap an empty chain beside the data of its engine.

@@ -143,6 +143,8 @@ public:
   /// Gives a removed node a new name. Call this once the readers of its process know that it serves nothing. The node
   /// keeps its copy until the tail sends another one.
   void begin_anew(std::uint64_t incarnation, const step_context& given);
+  /// Takes another incarnation, unless the replica has a view already.
+  void rename(const step_context& given);
   /// The authority is that of another chain from now on, whose epochs may be lower. This node closes its links, forgets
   /// its view and asks anew. It keeps its copy. A replica that takes part in its view is removed first.
   void forget_view(const step_context& given);

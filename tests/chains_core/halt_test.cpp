@@ -97,7 +97,7 @@ TEST_CASE("a record of a lost view halts its node, and the stale node that resta
   driven_node stale{site, 2, 0};
   driven_node fuller{site, 0, 1};
   CHECK_THAT(stale.run(), !Contains("went back"));
-  CHECK_THAT(fuller.run(), Contains("this node has stored writes") && Contains("chain rebuild"));
+  CHECK_THAT(fuller.run(), Contains("this node has stored writes") && Contains("artillery recover"));
   CHECK_FALSE(fuller.got_view);
   CHECK_THAT(stale.run(), Contains(site.fleet.hosts().name_of(fuller.copy.self.node) + " has stored writes"));
 

@@ -255,17 +255,16 @@ TEST_CASE("a node that returns in time keeps its replicas", "[chains][placement]
   CHECK(advice_of(fleet).empty());
 }
 
-TEST_CASE("nothing moves while a third of the nodes is absent, until an operator gives them up",
-          "[chains][placement]") {
+TEST_CASE("repairs go on while a third of the nodes is absent", "[chains][placement]") {
   ideal_fleet fleet{6, 3};
   const std::vector<node_id> all = add_nodes(fleet, 6);
   require_rest(fleet);
+  const std::size_t lost = fleet.replicas_at(all[0]) + fleet.replicas_at(all[1]);
   for (const node_id& each : {all[0], all[1]}) fleet.set_present(each, false);
-  REQUIRE(fleet.settle());
-  CHECK(fleet.moves() == 0);
+  fleet.tick();
   CHECK_THAT(advice_of(fleet), Contains("a third of the nodes") && Contains("artillery drain"));
-  for (const node_id& each : {all[0], all[1]}) fleet.set_draining(each, true);
   require_rest(fleet);
+  CHECK(fleet.moves() == lost);
 }
 
 TEST_CASE("no node gets more than 16 replicas, even if chains then lack copies", "[chains][placement]") {

@@ -11,7 +11,7 @@
 #include "chains/rebuild/inventory.hpp"
 #include "fuzz/targets.hpp"
 #include "node/diagnosis/finding_codec.hpp"
-#include "node/procedures/size_census.hpp"
+#include "node/life_cycle/peer_report.hpp"
 
 namespace fuzz {
 namespace {
@@ -113,7 +113,7 @@ std::vector<input> example_reports() {
 }
 
 void run_findings(bytes_view data) {
-  if (const auto answer = artillery::detail::decode_size_answer(artillery::as_text(data)))
+  if (const auto answer = artillery::detail::decode_peer_report(artillery::as_text(data)))
     check(answer->known.size.keep.size() <= answer->known.size.replicas, "a size has places for the nodes to keep");
   for (const auto& each :
        artillery::detail::decode_findings(data, {1, 1}).value_or(std::vector<artillery::finding>{})) {
@@ -124,7 +124,8 @@ void run_findings(bytes_view data) {
 
 std::vector<input> example_findings() {
   return {copy_of(artillery::detail::encode_findings({{.chain = 3, .cause = "cause", .remedy = "remedy"}}, {})),
-          copy_of(artillery::detail::encode_size_answer({.known = {7, {1, 3}}, .pending = "text"}))};
+          copy_of(artillery::detail::encode_peer_report(
+              {.known = {7, {1, 3}}, .lineage = {7, 3, 3, 9}, .missing = {"a"}, .pending = "text"}))};
 }
 
 // --- backups ---

@@ -73,6 +73,12 @@ const std::map<finding_code, void (*)(known_node&)> causes_at_node{
        at.fail(2);
        at.fail(3);
      }},
+    {node_drained, [](known_node& at) { at.own.view.kept_out = {{0, 4}}; }},
+    {no_leader,
+     [](known_node& at) {
+       at.facts.log.emplace().state = machine_state::complete;
+       at.facts.log->term = 3;
+     }},
     {voters_unseen, [](known_node& at) { at.facts.members.resize(1); }},
     {votes_rolled_back,
      [](known_node& at) {
@@ -447,7 +453,7 @@ TEST_CASE("the advice for a lost root is a rebuild, and no restart", "[health]")
   node.settings.chains = 4;
   detail::node_output out;
   CHECK_THAT(detail::explain_lost_data({}, {}, {node.settings, node.facts, out}),
-             Catch::Contains("`artillery chain rebuild`") && !Catch::Contains("chain restart"));
+             Catch::Contains("`artillery recover`") && !Catch::Contains("chain restart"));
 }
 
 }  // namespace

@@ -175,7 +175,7 @@ TEST_CASE("nodes with a different expect value are reported, and use the chain t
   CHECK_FALSE(all[a].chain());
   CHECK(all[a].remark() == "waiting for 1 more: 1 of the expected 2 nodes are known; " +
                                to_short_string(all.id(alone)) + " expects 1, " + to_short_string(all.id(many)) +
-                               " expects 3: give all nodes of the chain the same `expect`, or run `artillery chain "
+                               " expects 3: give all nodes of the chain the same `expect`, or run `artillery "
                                "resize 2` at a node that expects 1");
   CHECK(all[many].remark().find(to_short_string(all.id(a)) + " expects 2") != std::string::npos);
   CHECK_FALSE(all[alone].chain());
@@ -388,8 +388,7 @@ TEST_CASE("malformed tags of other members are counted and ignored", "[node][boo
                  {"chain", "0000000000000044,0000000000000045"}});          // a list without the node itself
   all.show_tags(a, 10, {{"replica", "127.0.0.1:1 00000000000003e8 2 5"}});  // the incarnation of a
   CHECK(all[a].malformed() == 4);
-  CHECK_THAT(all[a].remark(), Catch::StartsWith("waiting for 1 more: 1 of the expected 2 nodes are known; "));
-  CHECK_THAT(all[a].remark(), Catch::Contains("drew the same incarnation"));
+  CHECK_THAT(all[a].remark(), Catch::StartsWith("waiting for 1 more: 1 of the expected 2 nodes are known"));
   all.meet({a, b});
   CHECK(all.chain_of(a) == ids({1, 2}));
 }

@@ -8,7 +8,6 @@
 #include "node/chain_tags.hpp"
 #include "node/diagnosis/write_remark.hpp"
 #include "node/keys_tag.hpp"
-#include "node/procedures/chain_answers.hpp"
 
 using namespace artillery;
 using namespace artillery::detail;
@@ -132,7 +131,7 @@ TEST_CASE("a new chain is not suggested while the missing voters may only lack a
   SECTION("nothing is known of their keys") {
     const auto lives = seen_by(1, {keyed(1, {new_key}), keyed(2, {new_key}, failed), keyed(3, {new_key}, failed)});
     CHECK_THAT(explain_lost_majority(chain, lives),
-               Contains("do not merely lack the cluster's key") && Contains("artillery chain repair --force"));
+               Contains("do not merely lack the cluster's key") && Contains("artillery recover"));
   }
 }
 

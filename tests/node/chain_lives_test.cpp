@@ -148,7 +148,7 @@ TEST_CASE("a lost majority of voters is reported together with the repair comman
   CHECK(told(member_state::suspect, member_state::failed).empty());
   CHECK_THAT(told(member_state::left, member_state::left),
              Catch::StartsWith("no majority") && Catch::Contains("so writes and strong reads") &&
-                 Catch::Contains("have left or failed") && Catch::Contains("chain repair --force"));
+                 Catch::Contains("have left or failed") && Catch::Contains("artillery recover"));
   CHECK(explain_lost_majority(chain, seen({host(1, 1000)})).empty());  // it has just started and knows no others yet
 }
 
@@ -172,11 +172,11 @@ TEST_CASE("a node that reaches no other node of its chain is told to check its o
                                                host(3, 3000, member_state::failed)};
   const std::string at_replica = explain_lost_majority(chain, seen(others));
   CHECK_THAT(at_replica, Catch::StartsWith("this node reaches no other node of its chain") &&
-                             Catch::Contains("check the network of this host") && Catch::Contains("--force"));
+                             Catch::Contains("check the network of this host") && Catch::Contains("artillery recover"));
   std::vector<membership::member> all = others;
   all.push_back(host(1, 1000, member_state::failed));
   const std::string at_client = explain_lost_majority(chain, chain_lives{all, {id(9), 0}});
-  CHECK_THAT(at_client, Catch::Contains("check the network of this host") && !Catch::Contains("--force"));
+  CHECK_THAT(at_client, Catch::Contains("check the network of this host") && !Catch::Contains("artillery recover"));
 }
 
 TEST_CASE("the role of an earlier process of a node is not that of the present one", "[node][lives]") {

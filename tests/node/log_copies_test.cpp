@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <string>
 #include <variant>
 
@@ -25,9 +26,11 @@ struct chain_with_log {
   replace_procedure replacing;
   force_procedure forcing{time_point{}};
   node_output out;
-  ticket asked;
+  stop_check stopping;
+  std::size_t answered = 0;  ///< actions in `out`
+  peer_report::release others;
 
-  chain_with_log() {
+  explicit chain_with_log(peer_report::release of_others = peer_report::release::current) : others{of_others} {
     settings.id = {0, 1};
     settings.expect = 3;
     facts.now = time_point{1h};
@@ -48,19 +51,43 @@ struct chain_with_log {
     leaving.update(now);
     replacing.update(now, true);
     static_cast<void>(forcing.update(now, true, false));
-    for (const node_action& each : out.actions) {
-      if (const auto* question = std::get_if<action::ask_members>(&each)) asked = question->reply;
-    }
+    stopping.update(now, {});
   }
   void leave() {
     leaving.begin(7, {}, leave_options{}.timeout(10s), facts.now);
     update();
   }
+  /// Lets b and c answer a whole survey. The arguments are what releases up to 0.4 say about their machines.
   void answer(const std::string& of_b, const std::string& of_c) {
-    const node_reply reply{.of = asked, .answers = {{{0, 2}, of_b}, {{0, 3}, of_c}}};
-    leaving.on_census(reply);
-    replacing.on_census(reply);
-    update(250ms);
+    if (answered != 0) update(250ms);
+    for (; answered < out.actions.size(); update()) {
+      for (; answered < out.actions.size(); ++answered) {
+        const auto* const asked = std::get_if<action::ask_members>(&out.actions[answered]);
+        if (asked == nullptr) continue;
+        node_reply reply{asked->reply};
+        for (const node_id& who : asked->members)
+          reply.answers.emplace_back(who, answer_to(asked->reply.asks, who.low == 2 ? of_b : of_c));
+        if (reply.of.to == ticket::owner::leave) leaving.on_reply(reply);
+        if (reply.of.to == ticket::owner::replace) replacing.on_reply(reply);
+        if (reply.of.to == ticket::owner::stop_check) stopping.on_reply(reply);
+      }
+    }
+  }
+  [[nodiscard]] std::string answer_to(ticket::question what, const std::string& machine) const {
+    if (machine.empty()) return what == ticket::question::epoch ? "2" : "";  // release 0.2
+    if (what == ticket::question::machine) return machine;
+    if (what == ticket::question::epoch) return machine == "incomplete" ? "000" : machine == "absent" ? "00" : "2";
+    peer_report report{
+        .can_host = machine != "leaving", .is_leaving = machine == "leaving", .is_sound = true, .epoch = 2};
+    report.has_size = true;
+    report.log = machine == "absent"       ? log_copy::absent
+                 : machine == "stopped"    ? log_copy::stopped
+                 : machine == "incomplete" ? log_copy::incomplete
+                                           : log_copy::complete;
+    report.holds_log = report.log != log_copy::absent;
+    std::string text{encode_peer_report(report).text()};
+    while (decode_peer_report(text).value_or(peer_report{}).runs != others) text.pop_back();
+    return text;
   }
   template <class Action>
   [[nodiscard]] bool did() const {
@@ -68,10 +95,15 @@ struct chain_with_log {
   }
 };
 
+/// A scenario must lead to the same decisions beside nodes of 0.4.
+peer_report::release each_release() {
+  return GENERATE(peer_report::release::current, peer_report::release::of_0_4);
+}
+
 }  // namespace
 
 TEST_CASE("a node with the only complete machine leaves after another one is complete", "[node][machine]") {
-  chain_with_log all;
+  chain_with_log all{each_release()};
   all.leave();
   all.answer("incomplete", "");
   all.facts.replica.machine = machine_state::catching_up;  // it stalls for a moment
@@ -87,24 +119,24 @@ TEST_CASE("a node with the only complete machine leaves after another one is com
 }
 
 TEST_CASE("neither a replica nor a spare relies on a machine that leaves, too", "[node][machine]") {
-  chain_with_log all;
+  chain_with_log all{each_release()};
   all.facts.replica.role = GENERATE(replication::role::head, replication::role::none);
   all.leave();
-  all.answer(std::string{machine_census::answer_of(all.facts.replica, true)}, "incomplete");
+  all.answer("leaving", "incomplete");
   all.update(10s);
   CHECK(all.out.results.at(0).error == errc::last_copy);
   CHECK_FALSE(all.did<action::leave_cluster>());
 }
 
 TEST_CASE("all nodes of a chain with a log can leave together", "[node][machine]") {
-  chain_with_log all;
+  chain_with_log all{each_release()};
   all.leave();
   all.answer("leaving", "leaving");
-  CHECK(all.did<action::retire>());
+  CHECK(all.did<action::leave_cluster>());
 }
 
 TEST_CASE("a node whose log has ended stays while no other node has entries", "[node][machine]") {
-  chain_with_log all;
+  chain_with_log all{each_release()};
   all.facts.replica.machine = machine_state::absent;
   if (GENERATE(false, true)) all.facts.replica.machine.reset();  // as at a spare
   all.facts.replica.has_log_entries = true;
@@ -115,17 +147,17 @@ TEST_CASE("a node whose log has ended stays while no other node has entries", "[
   CHECK(all.did<action::retire>());
 }
 
-TEST_CASE("a node that has no copy of a log asks nobody for one", "[node][machine]") {
-  chain_with_log all;
+TEST_CASE("a node that has no copy of a log waits for none", "[node][machine]") {
+  chain_with_log all{each_release()};
   all.facts.replica.machine = machine_state::absent;
   if (GENERATE(false, true)) all.facts.replica.machine.reset();
   all.leave();
+  all.answer("absent", "incomplete");
   CHECK(all.did<action::retire>());
-  CHECK_FALSE(all.did<action::ask_members>());
 }
 
 TEST_CASE("the node with the only complete machine is not replaced", "[node][machine]") {
-  chain_with_log all;
+  chain_with_log all{each_release()};
   all.facts.replica.machine = machine_state::catching_up;
   all.replacing.begin({7, {0, 2}, {0, 1}, 10s}, all.facts.now);
   all.update();
@@ -142,7 +174,7 @@ TEST_CASE("the node with the only complete machine is not replaced", "[node][mac
 }
 
 TEST_CASE("a node whose machine is not complete for a moment neither leaves nor is replaced", "[node][machine]") {
-  chain_with_log all;
+  chain_with_log all{each_release()};
   all.facts.replica.machine = machine_state::catching_up;
   SECTION("it leaves") {
     all.leave();
@@ -151,7 +183,7 @@ TEST_CASE("a node whose machine is not complete for a moment neither leaves nor 
     all.replacing.begin({7, {0, GENERATE(1U, 2U)}, {0, 3}, 10s}, all.facts.now);
     all.update();
   }
-  all.answer(std::string{machine_census::answer_of(all.facts.replica, false)}, "absent");
+  all.answer("incomplete", "absent");
   all.update(10s);
   CHECK(all.out.results.at(0).error == errc::last_copy);
 }
@@ -170,15 +202,15 @@ TEST_CASE("a chain is forced without a complete machine only on request", "[node
 }
 
 TEST_CASE("the status and can-stop name a replica without a complete machine", "[node][machine]") {
-  chain_with_log all;
+  chain_with_log all{each_release()};
   const machine_state state = GENERATE(machine_state::absent, machine_state::catching_up);
   const chain_lives lives = lives_of(all.settings, all.facts);
   const std::string text = explain_incomplete_machine(lives.name_of({0, 3}), state);
 
-  chain_answers answers{all.facts.replica.view, all.settings.id};
-  answers.take({0, 2}, "2");
-  answers.take({0, 3}, chain_answers::answer_without_log(state).text());
-  CHECK(answers.why_not_to_stop(3, lives) == text);
+  all.stopping.begin(7, 1s);
+  all.update();
+  all.answer("complete", state == machine_state::absent ? "absent" : "incomplete");
+  CHECK(all.out.results.at(0).text == text);
 
   node_report report;
   report.chain = chain_state::formed;
@@ -192,18 +224,31 @@ TEST_CASE("the status and can-stop name a replica without a complete machine", "
 }
 
 TEST_CASE("no node can stop while a replica of an older release claims a copy", "[node][machine]") {
-  chain_with_log all;
-  stop_check stopping;
-  const auto ask_and_get = [&](const std::string& of_b, const std::string& of_c) {
-    node_step now{all.settings, all.facts, all.out};
-    stopping.update(now, {});
-    const ticket asked = std::get<action::ask_members>(all.out.actions.back()).reply;
-    stopping.on_reply({.of = asked, .answers = {{{0, 2}, of_b}, {{0, 3}, of_c}}});
-    stopping.update(now, {});
-  };
+  chain_with_log all{each_release()};
   const bool is_older = GENERATE(false, true);
-  stopping.begin(7, 1s);
-  ask_and_get("2", "2");  // the epoch of their copies
-  ask_and_get("complete", is_older ? "" : "complete");
-  CHECK(all.out.results.at(0).stop_remark.empty() == !is_older);
+  all.stopping.begin(7, 1s);
+  all.update();
+  all.answer("complete", is_older ? "" : "complete");
+  CHECK(all.out.results.at(0).text.empty() == !is_older);
+}
+
+TEST_CASE("no node can stop while another one is silent, has restarted, or uses another view", "[node][lives]") {
+  const auto obstacle = [](const std::optional<peer_report>& of_c) {
+    chain_with_log all;
+    all.facts.replica.machine.reset();
+    all.stopping.begin(7, 1s);
+    all.update();
+    node_reply reply{std::get<action::ask_members>(all.out.actions.at(0)).reply};
+    reply.answers.emplace_back(node_id{0, 2}, encode_peer_report({.epoch = 2}).text());
+    if (of_c) reply.answers.emplace_back(node_id{0, 3}, encode_peer_report(*of_c).text());
+    all.stopping.on_reply(reply);
+    all.update();
+    return all.out.results.at(0).text;
+  };
+  CHECK(obstacle(peer_report{.epoch = 2}).empty());
+  CHECK_THAT(obstacle(std::nullopt), Catch::Contains("does not answer"));
+  CHECK_THAT(obstacle(peer_report{}), Catch::Contains("needs a complete copy"));
+  CHECK_THAT(obstacle(peer_report{.is_blocked = true, .epoch = 2}), Catch::Contains("cannot write"));
+  CHECK(obstacle(peer_report{.epoch = 1}) == "the chain is changing");
+  CHECK(obstacle(peer_report{.epoch = 3}) == "the chain is changing");
 }

@@ -145,7 +145,7 @@ TEST_CASE("a running spare node joins the forced chain and becomes a replica", "
   CHECK(town.read(spare, "k") == "on");
 }
 
-TEST_CASE("a second surviving replica reports a conflict and does not write to the forced chain", "[node][force]") {
+TEST_CASE("a second surviving replica joins the forced chain", "[node][force]") {
   lossy_town town;
   const auto five = town.start_chain({"a", "b", "c", "d", "e"});
   REQUIRE_FALSE(town.put(*five[0], "k", "v"));
@@ -158,27 +158,11 @@ TEST_CASE("a second surviving replica reports a conflict and does not write to t
   INFO(forced.first.message());
   REQUIRE_FALSE(forced.first);
   REQUIRE_FALSE(town.put(left, "k", "on"));
-  for (watched* one : {&left, &other}) {
-    REQUIRE(town.all.until([&] { return one->last<chain_conflict>() != nullptr; }));
-    CHECK(one->last<chain_conflict>()->why == chain_conflict::reason::two_chains);
-    CHECK(says({one->node->status().chain_remark}, "there are two chains"));
-  }
-  CHECK(left.node->status().chain == chain_state::formed);  // it serves
-  // The other replica holds no lease any more, and no replica can grant it one.
-  CHECK(other.node->try_read("k").what == replication::local_read::outcome::ask);
-  CHECK(town.read(left, "k") == "on");
-  CHECK(town.put(other, "k", "over") == errc::timed_out);  // its own chain has no majority
-  CHECK(town.read(left, "k") == "on");
-  CHECK(lossy_town::replicas(left) == std::set{own_id(left)});
-
-  lossy_town::kill(other);
-  town.lose_directory("d");
-  REQUIRE(town.all.until([&] { return left.node->status().members == 1; }));
-  REQUIRE(town.all.until([&] { return left.node->status().chain_remark.empty(); }));
-  CHECK(says(town.remarks, "the conflict two_chains is over"));
-  watched& again = town.start("d", 5);
-  REQUIRE(town.all.until([&] { return is_replica(again); }));
-  CHECK(town.read(again, "k") == "on");
+  REQUIRE(town.all.until([&] { return lossy_town::replicas(left) == std::set{own_id(left), own_id(other)}; }));
+  CHECK(town.read(other, "k") == "on");
+  CHECK_FALSE(town.put(other, "k", "over"));
+  CHECK(town.read(left, "k") == "over");
+  CHECK(left.node->status().chain_remark.empty());
 }
 
 TEST_CASE("forcing a chain is refused while a majority of the voters answers", "[node][force]") {
@@ -235,7 +219,7 @@ TEST_CASE("a chain can be forced although a lost voter's last answer arrives aft
   CHECK(forced == std::error_code{});
 }
 
-TEST_CASE("nodes that return from the lost chain do not disturb the forced chain", "[node][force]") {
+TEST_CASE("nodes that return from the lost chain join the forced chain", "[node][force]") {
   lossy_town town;
   const auto three = town.start_three();
   REQUIRE_FALSE(town.put(*three[0], "k", "v"));
@@ -244,27 +228,12 @@ TEST_CASE("nodes that return from the lost chain do not disturb the forced chain
   REQUIRE_FALSE(town.force(left).first);
   CHECK_FALSE(town.put(left, "k", "on"));
 
-  watched& one = town.start("a");
-  REQUIRE(town.all.until([&] { return one.last<chain_conflict>() != nullptr; }));
-  // While the other killed node still counts as a member, the remark names both chains.
-  CHECK(town.all.until([&] { return says({one.node->status().chain_remark}, "belongs to another chain"); }));
-  CHECK(town.put(one, "k", "refused") == errc::not_serving);
-  CHECK_FALSE(is_replica(one));
-  // The two returned nodes are a majority of the lost chain's voters. All they can do is report the conflict.
-  watched& other = town.start("b");
-  REQUIRE(town.all.until([&] { return left.last<chain_conflict>() != nullptr; }));
-  CHECK(left.last<chain_conflict>()->why == chain_conflict::reason::two_chains);
-  CHECK_FALSE(town.put(left, "k", "still"));
-  CHECK(town.read(left, "k") == "still");
-  CHECK(lossy_town::replicas(left) == std::set{own_id(left)});
-  CHECK_FALSE(is_replica(other));
-
-  // With empty directories they are like any new node.
-  for (watched* old : {&one, &other}) lossy_town::kill(*old);
-  town.lose_directory("a");
-  watched& again = town.start("a");
-  REQUIRE(town.all.until([&] { return is_replica(again); }));
-  CHECK(town.read(again, "k") == "still");
+  for (const char* name : {"a", "b"}) {
+    watched& back = town.start(name);
+    REQUIRE(town.all.until([&] { return is_replica(back); }));
+    CHECK(town.read(back, "k") == "on");
+  }
+  CHECK(town.all.until([&] { return lossy_town::replicas(left).size() == 3; }));
 }
 
 TEST_CASE("a forced chain survives the restart of its voter, and can be forced again", "[node][force]") {
@@ -283,13 +252,16 @@ TEST_CASE("a forced chain survives the restart of its voter, and can be forced a
   REQUIRE(town.all.until([&] { return is_replica(again); }));
   CHECK(town.read(again, "k") == "v");
 
-  lossy_town::kill(again);
-  const auto second = town.force(fresh);
+  // The only vote may have followed the replica during the restart.
+  const bool has_moved = again.node->chain()->voters.front().id.node == own_id(fresh);
+  watched& survivor = has_moved ? again : fresh;
+  lossy_town::kill(has_moved ? fresh : again);
+  const auto second = town.force(survivor);
   INFO(second.first.message());
   REQUIRE_FALSE(second.first);
   CHECK(second.second.view.epoch > first.second.view.epoch);
-  CHECK(second.second.former_vote.empty());
-  CHECK(town.read(fresh, "k") == "v");
+  CHECK(second.second.former_vote.empty() == !has_moved);
+  CHECK(town.read(survivor, "k") == "v");
 }
 
 TEST_CASE("a chain whose objects were only in memory begins again by itself after all its nodes restarted",

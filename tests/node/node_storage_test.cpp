@@ -126,7 +126,7 @@ TEST_CASE("a node that is left alone of its chain, and restarts, can force a new
   REQUIRE(
       of.all.until([&] { return left.node->status().chain_remark.find("2 of its 3 voters") != std::string::npos; }));
   CHECK_THAT(left.node->status().chain_remark,
-             Catch::Contains("with the same directories") && Catch::Contains("chain repair --force"));
+             Catch::Contains("with the same directories") && Catch::Contains("artillery recover"));
   CHECK(left.node->status().chain == chain_state::waiting);
 
   const auto [error, made] = force(of, left);

@@ -46,7 +46,7 @@ TEST_CASE("nodes wait for a lone node that has stopped, until its backup is rest
   all.meet({lone, a, b});
   for (const auto each : {a, b}) all.mark(each, lone, member_state::left);
   all.meet({a, b});
-  CHECK_THAT(all[a].remark(), Catch::Contains("absent now") && Catch::Contains("artillery chain resize 2"));
+  CHECK_THAT(all[a].remark(), Catch::Contains("absent now") && Catch::Contains("artillery resize 2"));
   CHECK(all[a].other_expectations().empty());
 
   all.meet({a, b, all.start_restored(8, 0x00112233)});

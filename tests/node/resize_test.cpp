@@ -3,7 +3,7 @@
 #include <string>
 
 #include "catch.hpp"
-#include "node/procedures/resized_chain_check.hpp"
+#include "node/procedures/private_register.hpp"
 #include "node/resizing_head.hpp"
 
 using namespace artillery;
@@ -35,42 +35,50 @@ TEST_CASE("an impossible resize is refused with its reason, and writes nothing",
   head.resize(1, {.keep = head.ids({8})});
   check_resize_ends(head, errc::unknown_member, "cannot keep");
 
-  head.adapt = [](auto, size_answer& answer) { answer.is_durable = false; };
+  head.adapt = [](auto, peer_report& answer) { answer.is_durable = false; };
   head.resize(1, {.keep = head.ids({2})});
   check_resize_ends(head, errc::last_copy, "disk");
-  head.adapt = [](auto, size_answer& answer) { answer.replicas_min = 2; };
+  head.adapt = [](auto, peer_report& answer) { answer.replicas_min = 2; };
   head.resize(1);
   check_resize_ends(head, errc::invalid_argument, "`replicas_min` is 2");
-  head.adapt = [](auto node, size_answer& answer) { answer.is_older = node == 3; };
+  head.adapt = [](auto node, peer_report& answer) {
+    if (node == 3) answer.runs = peer_report::release::before_0_4;
+  };
   head.resize(1);
   check_resize_ends(head, errc::unsupported_version, "older release");
 
   head.add_member();
-  head.adapt = [](auto node, size_answer& answer) { answer.known.genesis += node / 4; };
+  head.adapt = [](auto node, peer_report& answer) { answer.known.genesis += node / 4; };
   head.resize(4);
   check_resize_ends(head, errc::invalid_argument, "chains never merge");
 }
 
-TEST_CASE("a lone node that may be empty does not serve beside a resized chain", "[node][resize]") {
-  const auto serves = [](std::size_t chains, std::uint64_t last, const replication::chain_size& other) {
+TEST_CASE("a lone node does not serve beside a chain that it may have belonged to", "[node][resize]") {
+  const auto serves = [](std::size_t chains, std::uint64_t last, const peer_report& other) {
     resizing_head lone{1};
     lone.settings.chains = chains;
+    lone.facts.is_private = true;
+    lone.facts.self.name = "first";
     lone.facts.replica.last = last;
     lone.add_member();
     lone.facts.members.back().tags = {{"replica", "127.0.0.1:2 0000000000000043 3 2"},
                                       {"chain", "genesis 0000000000000007"}};
     node_step step{lone.settings, lone.facts, lone.out};
-    resized_chain_check check{step.now};
-    if (check.update(step)) return true;
-    node_reply reply{{ticket::owner::resized_check}};
-    reply.answers.emplace_back(node_id{0, 2}, encode_size_answer({.known = {7, other}}).text());
-    check.on_reply(reply);
-    return check.update(step);
+    private_register own{detail::random{1}, step.now};
+    static_cast<void>(own.update(step, false));
+    node_reply reply{lone.did<action::ask_members>()->reply};
+    reply.answers.emplace_back(node_id{0, 2}, encode_peer_report(other).text());
+    own.on_reply(reply);
+    static_cast<void>(own.update(step, false));
+    return !own.conflict();
   };
-  CHECK(serves(0, 0, {}));
-  CHECK_FALSE(serves(0, 0, {1, 3}));
-  CHECK(serves(0, 5, {1, 3}));
-  CHECK_FALSE(serves(2, 5, {1, 3}));
+  const peer_report resized_later{.known = {7, {1, 3}}, .view_epoch = std::uint64_t{1} << 50U};
+  CHECK(serves(0, 0, {.known = {7, {}}}));
+  CHECK_FALSE(serves(0, 5, {.known = {7, {}}, .missing = {"first"}}));
+  CHECK_FALSE(serves(0, 0, resized_later));
+  CHECK(serves(0, 5, resized_later));
+  CHECK_FALSE(serves(2, 5, resized_later));
+  CHECK_FALSE(serves(0, 5, {.known = {7, {1, 3}}, .view_epoch = 2}));
 }
 
 TEST_CASE("a resize that waits ends with the fate of its size", "[node][resize]") {
@@ -109,7 +117,7 @@ TEST_CASE("a repeated resize keeps the nodes that the first one chose", "[node][
 
 TEST_CASE("a wait does not end while another replica knows a later size", "[node][resize]") {
   resizing_head head{3};
-  head.adapt = [](auto, size_answer& answer) { answer.known.size = {1, 1}; };
+  head.adapt = [](auto, peer_report& answer) { answer.known.size = {1, 1}; };
   head.resizing.begin_wait(7, 10s);
   head.round();
   CHECK(head.out.results.empty());
@@ -133,7 +141,7 @@ TEST_CASE("a resize waits for the replacement of a failed voter, which is a pend
   head.add_member();
   head.view().replicas.back().id = {{0, 4}, 4};
   head.facts.members[2].state = membership::member_state::failed;
-  CHECK_THAT(size_answer_of(node_step{head.settings, head.facts, head.out}).pending, Catch::Contains("the voter"));
+  CHECK_THAT(own_report(node_step{head.settings, head.facts, head.out}).pending, Catch::Contains("the voter"));
   head.resize(3, {.wait = true});
   REQUIRE(head.did<action::write_size>());
   head.resizing.on_reply({*head.did<action::write_size>()->reply});
@@ -192,7 +200,7 @@ TEST_CASE("a size that may be outdated shrinks nothing", "[node][resize]") {
     head.facts.replica.has_uncommitted_size = true;
   }
   SECTION("the head was deposed") {
-    head.adapt = [](auto, size_answer& answer) { ++answer.epoch; };
+    head.adapt = [](auto, peer_report& answer) { ++answer.epoch; };
   }
   SECTION("a replica does not answer") {
     head.silent = {3};
@@ -202,7 +210,7 @@ TEST_CASE("a size that may be outdated shrinks nothing", "[node][resize]") {
   }
   SECTION("the chain began again with an older copy") {
     head.view().replicas.resize(1);
-    head.adapt = [](auto, size_answer& answer) { answer.known.size = {2, 3}; };
+    head.adapt = [](auto, peer_report& answer) { answer.known.size = {2, 3}; };
   }
   head.round();
   CHECK(head.staying.empty());
@@ -211,7 +219,9 @@ TEST_CASE("a size that may be outdated shrinks nothing", "[node][resize]") {
 TEST_CASE("a shrink waits while no remaining replica has a complete log", "[node][resize]") {
   resizing_head head{3, {1, 1, false, resizing_head::ids({1})}};
   head.facts.replica.machine = replication::machine_state::catching_up;
-  head.adapt = [](auto node, size_answer& answer) { answer.has_log = node == 3; };
+  head.adapt = [](auto node, peer_report& answer) {
+    answer.log = node == 3 ? log_copy::complete : log_copy::incomplete;
+  };
   head.round();
   CHECK(head.staying.empty());
   CHECK(head.pending.size() == 1);

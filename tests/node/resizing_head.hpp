@@ -29,7 +29,7 @@ struct resizing_head {
   std::vector<std::string> pending;
   std::set<std::uint64_t> silent;
   /// Changes the answer of another node, which otherwise equals that of the head.
-  std::function<void(std::uint64_t, size_answer&)> adapt = [](std::uint64_t, size_answer&) {};
+  std::function<void(std::uint64_t, peer_report&)> adapt = [](std::uint64_t, peer_report&) {};
 
   explicit resizing_head(std::uint64_t nodes, const replication::chain_size& stored = {}) {
     settings.id = {0, 1};
@@ -63,11 +63,13 @@ struct resizing_head {
   void round() {
     out = {};
     facts.now += std::chrono::milliseconds{250};
-    const size_answer own = update();
-    for (const node_action& each : out.actions) {
-      if (const auto* asked = std::get_if<action::ask_members>(&each)) answer(*asked, own);
+    const peer_report own = update();
+    // Older releases get further questions.
+    for (std::size_t next = 0; next < out.actions.size(); update()) {
+      for (; next < out.actions.size(); ++next) {
+        if (const auto* asked = std::get_if<action::ask_members>(&out.actions[next])) answer(*asked, own);
+      }
     }
-    update();
   }
   void resize(std::size_t size, const resize_options& how = {}) {
     resizing.begin({7, size, how});
@@ -81,23 +83,23 @@ struct resizing_head {
   }
 
 private:
-  size_answer update() {
+  peer_report update() {
     node_step step{settings, facts, out};
     keeper.update(step, genesis);
     shrinking.update(step);
     resizing.update(step, true);
     staying = step.staying();
     pending = step.pending;
-    return size_answer_of(step);
+    return own_report(step);
   }
-  void answer(const action::ask_members& asked, const size_answer& own) {
+  void answer(const action::ask_members& asked, const peer_report& own) {
     node_reply reply{asked.reply};
     for (const node_id& who : asked.members) {
       if (silent.contains(who.low)) continue;
-      size_answer given = own;
+      peer_report given = own;
       adapt(who.low, given);
       keeper.learn(given.known);
-      reply.answers.emplace_back(who, (given.is_older ? bytes{} : encode_size_answer(given)).text());
+      reply.answers.emplace_back(who, (given.is_older() ? bytes{} : encode_peer_report(given)).text());
     }
     asked.reply.to == ticket::owner::shrink ? shrinking.on_reply(reply) : resizing.on_reply(reply);
   }

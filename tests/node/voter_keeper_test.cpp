@@ -42,7 +42,7 @@ struct voting_node {
       membership::member& one = facts.members.emplace_back();
       one.id = each.id.node;
       one.at = each.at;
-      one.tags = {{"replica", to_string(replica_tag{one.at, 1, 3, 7001})}, {"chain", to_string(chain_tag{{}, 99})}};
+      one.tags = {{"replica", to_string(replica_tag{one.at, 1, size, 7001})}, {"chain", to_string(chain_tag{{}, 99})}};
     }
     facts.self = member('a');
     facts.replica.self = {id('a'), 1};
@@ -98,8 +98,12 @@ struct voting_node {
     const auto* const asked = find<action::ask_members>();
     if (asked == nullptr) return std::nullopt;
     node_reply reply{asked->reply};
-    const bytes answer =
-        encode_size_answer({.epoch = chain.epoch, .can_host = true, .is_sound = true, .is_durable = true});
+    const bytes answer = encode_peer_report({.can_host = true,
+                                             .is_sound = true,
+                                             .is_durable = true,
+                                             .keeps_vote = true,
+                                             .epoch = chain.epoch,
+                                             .has_size = true});
     for (const char each : names) reply.answers.emplace_back(id(each), answer.text());
     keeper.on_reply(reply);
     after(0s);
@@ -108,8 +112,9 @@ struct voting_node {
   }
 };
 
-TEST_CASE("a voter is replaced when it has not worked for replace_after", "[node][voters]") {
+TEST_CASE("a vote follows the replica at once", "[node][voters]") {
   voting_node a{"abd", "abc"};
+  SECTION("the voter runs as a spare") {}
   SECTION("it has failed") {
     a.set("c", member_state::failed);
   }
@@ -122,9 +127,7 @@ TEST_CASE("a voter is replaced when it has not worked for replace_after", "[node
   SECTION("it runs as a client") {
     a.member('c').tags.clear();
   }
-  CHECK(a.after(0s).empty());
-  CHECK(a.after(9min).empty());
-  CHECK(a.after(1min) == "abd");
+  CHECK(a.after(0s) == "abd");
 }
 
 TEST_CASE("a voter that cannot write for replace_after hands its vote over", "[node][voters]") {
@@ -135,7 +138,6 @@ TEST_CASE("a voter that cannot write for replace_after hands its vote over", "[n
   SECTION("to the node that has taken its replica") {
     a.adopt("bcd", "abc");
     a.facts.replica.role = replication::role::none;
-    CHECK(a.after(9min).empty());
   }
   SECTION("to a spare, which the tail must admit first") {
     a.facts.now += 10min;
@@ -150,17 +152,6 @@ TEST_CASE("a voter that cannot write for replace_after hands its vote over", "[n
 TEST_CASE("an absent voter keeps its vote", "[node][voters]") {
   voting_node a{"abd", "abc"};
   a.set("c", member_state::failed);
-  a.after(0s);
-  SECTION("if it was back in between") {
-    a.set("c", member_state::alive);
-    a.after(5min);
-    a.set("c", member_state::left);
-  }
-  SECTION("if this node was cut off itself") {
-    a.set("b", member_state::failed);
-    a.after(5min);
-    a.set("b", member_state::alive);
-  }
   SECTION("while the chain still uses its replica") {
     a.adopt("abcd", "abc");
   }
@@ -182,23 +173,24 @@ TEST_CASE("an absent voter keeps its vote", "[node][voters]") {
   SECTION("if most votes would be in memory") {
     a.remove_directories("bd");
   }
+  a.after(0s);
   CHECK(a.after(10min).empty());
 }
 
 TEST_CASE("voters are swapped one at a time, and another successor follows a failure", "[node][voters]") {
   voting_node a{"abcef", "abcxy", 5};
-  a.after(0s);
-  CHECK(a.after(10min) == "abcey");
+  CHECK(a.after(0s) == "abcex");
   CHECK(a.after(1min).empty());
   a.end_hand_over(errc::timed_out);
-  CHECK(a.after(1s) == "abcfy");
-  a.adopt("abcef", "abcfy");
+  CHECK(a.after(1s) == "abcfx");
+  a.adopt("abcef", "abcfx");
   a.end_hand_over();
   CHECK(a.after(1s) == "abcef");
 }
 
-TEST_CASE("a vote moves at once", "[node][voters]") {
+TEST_CASE("a vote that must go moves at once", "[node][voters]") {
   voting_node a{"abd", "abc"};
+  a.settings.replace_voters = false;
   CHECK(a.after(1h).empty());
   SECTION("from a removed node") {
     a.chain.kept_out = {id('c')};
@@ -207,6 +199,7 @@ TEST_CASE("a vote moves at once", "[node][voters]") {
     a.facts.drained = {id('c')};
   }
   SECTION("from a node without a directory that has left") {
+    a.settings.replace_voters = true;
     a.remove_directories("abcd");
     a.set("c", member_state::left);
   }
@@ -218,7 +211,7 @@ TEST_CASE("the voters grow in odd steps, and shrink only for a confirmed resize"
   CHECK(voting_node{"abc", "a"}.after(0s) == "abc");
   CHECK(voting_node{"abcd", "a", 5}.after(0s) == "abc");
   CHECK(voting_node{"abcd", "abc", 4}.after(0s) == "abcd");
-  voting_node a{"abcdf", "abcde"};
+  voting_node a{"abcdef", "abcde"};
   CHECK(a.after(1h).empty());
   a.staying = "abf";
   REQUIRE(a.after(0s) == "abf");
@@ -259,7 +252,7 @@ TEST_CASE("a replica withdraws after its vote has moved, once the others are com
   CHECK(a.change_if_healthy("bcd") == view_change::withdraw(a.chain.epoch));
 }
 
-TEST_CASE("a spare node that replaces a voter gets a copy, then the vote", "[node][voters]") {
+TEST_CASE("a spare node that replaces a voter gets a copy, then the vote, and leaves a spare", "[node][voters]") {
   voting_node a{"abc", "abc"};
   a.replace.begin({7, id('b'), id('e'), 1min}, a.facts.now);
   CHECK(a.after(0s).empty());
@@ -267,13 +260,25 @@ TEST_CASE("a spare node that replaces a voter gets a copy, then the vote", "[nod
   CHECK(a.find<action::send_message>()->to == id('c'));
   a.adopt("abce", "abc");
   CHECK(a.after(1s) == "ace");
-  a.adopt("ace", "ace");
+  a.adopt("abce", "ace");
   a.replace.on_reply({{ticket::owner::replace, 7}, {}, a.chain});
   a.after(0s);
-  CHECK(a.out.results.empty());
+  CHECK(a.find<action::change_view>()->what == view_change::remove(id('b')));
+  a.adopt("ace", "ace");
   a.chain.kept_out = {id('b')};
   a.after(0s);
+  CHECK(a.find<action::change_view>()->what == view_change::readmit(id('b')));
+  a.chain.kept_out.clear();
+  a.after(0s);
   CHECK_FALSE(a.out.results.at(0).error);
+}
+
+TEST_CASE("the named successor of a lost node takes the place that a spare has filled", "[node][voters]") {
+  voting_node a{"abc", "abc"};
+  a.after(0s);
+  a.adopt("abde", "abd");
+  a.replace.begin({7, id('c'), id('e'), 1min}, a.facts.now);
+  CHECK(a.after(0s) == "abe");
 }
 
 TEST_CASE("a replacement that would give no vote is refused", "[node][voters]") {
@@ -287,6 +292,7 @@ TEST_CASE("a replacement that would give no vote is refused", "[node][voters]") 
 
 TEST_CASE("a finished replacement can be repeated, also if neither node votes", "[node][voters]") {
   voting_node a{"abd", "abc"};
+  a.settings.replace_voters = false;
   a.replace.begin({7, id('e'), id(GENERATE('b', 'd')), 1min}, a.facts.now);
   a.after(0s);
   CHECK(a.out.actions.empty());

@@ -141,6 +141,11 @@ class RecoveryCluster(Cluster):
             return replicas if is_whole else None
         return wait_until(f"{asked.name} knows a whole chain", whole)
 
+    def fix_votes(self):
+        """Keeps the votes from following the replicas. Call it before the agents start."""
+        for node in self.nodes:
+            node.options.append("--no-replace-voters")
+
     def move_replicas_to(self, *spares):
         """Starts spares, and gives two of them the replicas of voters, which restart. Returns the replicas.
 

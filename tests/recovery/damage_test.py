@@ -51,6 +51,7 @@ def test_two_intact_logs_win_over_an_older_copy_of_the_log_of_the_head(cluster):
 
 def test_intact_replicas_that_come_too_late_set_their_files_aside(cluster):
     # With spares as replicas, the head finds a majority of the voters without the other replicas.
+    cluster.fix_votes()
     cluster.found()
     asked = cluster.nodes[3]
     cluster.move_replicas_to(*cluster.nodes[3:5])
@@ -88,7 +89,7 @@ def test_the_advice_works_if_all_agents_have_lost_their_votes(cluster):
     for node in (a, b, c):
         shutil.rmtree(node.directory / "register")
     cluster.start(a, b, c)
-    advice = wait_until("status names a command", lambda: a.advice(r"artillery (chain (repair --force|restart))"))
+    advice = wait_until("status names a command", lambda: a.advice(r"artillery (recover)"))
     a.run(*advice[1].split(), "--yes")
     for node in (a, b, c):
         node.check_objects(10)
@@ -259,7 +260,7 @@ def test_a_replica_whose_log_is_replaced_while_it_runs_leaves_the_chain(cluster)
 def test_a_forced_chain_is_on_disk_from_its_first_view_on(cluster):
     a, b, c = cluster.found_with(5)
     cluster.cut_power(a, b)
-    wait_until("status advises a force", lambda: c.advice("repair --force"))
+    wait_until("status advises a force", lambda: c.advice("artillery recover"))
     c.run("chain", "repair", "--force", "--yes")
     cluster.cut_power()
     cluster.start(c)

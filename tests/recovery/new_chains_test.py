@@ -21,13 +21,15 @@ def end_chain(cluster, founded_by):
     wait_until("the next chain gets a later time", lambda: time.monotonic() > founded_by + RESOLUTION)
     cluster.cut_power()
 
+STOPPED = r"\nchain .*serves nothing"
+
 
 def test_the_only_copy_that_is_left_can_be_forced_though_it_is_older(cluster):
     a, b, c = cluster.found_with(1)
     for node in (a, b, c):
         node.stop()
     cluster.start(a)
-    wait_until("status advises to force", lambda: a.advice("artillery chain repair --force"))
+    wait_until("status advises to force", lambda: a.advice("artillery recover"))
     a.run("chain", "repair", "--force", "--yes")
     a.check_objects(1)
     a.put("key")
@@ -49,7 +51,8 @@ def test_a_force_is_refused_where_another_agent_has_a_more_complete_copy(cluster
     d.check_objects(30)
 
 
-def test_a_replica_of_the_lost_chain_cannot_vote_in_the_forced_one(cluster):
+def test_the_replicas_of_the_lost_chain_join_the_forced_one(cluster):
+    cluster.fix_votes()
     voters = cluster.found()
     d, e = cluster.nodes[3:5]
     cluster.move_replicas_to(d, e)
@@ -57,11 +60,8 @@ def test_a_replica_of_the_lost_chain_cannot_vote_in_the_forced_one(cluster):
     last = next(node for node in cluster.wait_for_chain(d) if node in voters)
     cluster.cut_power(*[node for node in voters if node is not last])
     last.run("chain", "repair", "--force", "--yes")
-    wait_until("status names both chains", lambda: last.advice("two chains"))
-    check(not last.advice("artillery chain replace"), "status advises a voter of another chain")
-    last.run("chain", "replace", "d", "d", codes=(1,))
-    cluster.cut_power(d, e)
-    last.check_objects(5)
+    wait_until("they have joined", lambda: set(cluster.replicas(last)) == {last, d, e})
+    e.check_objects(5)
 
 
 def test_agents_of_a_lost_chain_read_and_write_one_chain(cluster):
@@ -70,7 +70,10 @@ def test_agents_of_a_lost_chain_read_and_write_one_chain(cluster):
     cluster.cut_power(b, c)
     a.run("chain", "repair", "--force", "--yes")
     a.put("key", b"forced")
+    a.pause()  # b and c are a majority of the old voters, and restart the old chain
     cluster.start(b, c)
+    b.put("key", b"apart")
+    a.resume()
     values = (f"new {number}".encode() for number in itertools.count())
 
     def reads_its_write():
@@ -81,12 +84,36 @@ def test_agents_of_a_lost_chain_read_and_write_one_chain(cluster):
             check(not reply["ok"] or reply["value"] == value, f"b acknowledged {value}, and then read {reply}")
 
     keep_checking(1, reads_its_write)
-    # b and c are a majority of the old voters. They restart the old chain once a, with its newer log, does not answer.
-    a.pause()
-    wait_until("the old chain serves", lambda: all(node.status()["replica"]["lease_ms"] for node in (b, c)))
-    a.resume()
-    a.put("other")
-    keep_checking(3, reads_its_write)
+    wait_until("b has stopped", lambda: b.advice(STOPPED))
+    wait_until("a names the choice", lambda: a.advice("at the side whose data you keep"))
+    check(not b.ask("get", key="key", timeout_ms=500)["ok"], "b still serves the old chain")
+    check(a.ask("get", key="key")["value"] == b"forced", "the forced chain has changed")
+
+
+def test_the_operator_chooses_between_a_recovery_and_a_majority_that_went_on(cluster):
+    for keeps_recovery in (True, False):
+        a, b, c = cluster.found()
+        a.put("key", b"old")
+        cluster.cut_power(b, c)
+        a.run("recover", codes=(8,))
+        a.run("recover", "--yes")
+        a.put("key", b"recovered")
+        a.pause()
+        cluster.start(b, c)
+        b.put("key", b"apart")
+        a.resume()
+        wait_until("both have stopped", lambda: all(each.advice(STOPPED) for each in (b, c)))
+        wait_until("a names the choice", lambda: a.advice("at the side whose data you keep"))
+        kept = [a] if keeps_recovery else [b, c]
+        check(any(each.run("recover", "--yes", codes=(0, 1)).returncode == 0 for each in kept), "all refuse the choice")
+        cluster.wait_for_chain(a)
+        for node in (a, b, c):
+            value = b"recovered" if keeps_recovery else b"apart"
+            wait_until(f"{node.name} reads the kept data", lambda: node.ask("get", key="key").get("value") == value)
+        check(any(each.metric("replication.alarms") for each in ([b, c] if keeps_recovery else [a])), "the other writes were not set aside")
+        cluster.cut_power()
+        for node in (a, b, c):
+            node.wipe()
 
 
 def test_fencing_tokens_rise_each_time_a_backup_is_restored(cluster):

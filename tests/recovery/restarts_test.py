@@ -5,6 +5,7 @@ from harness import check
 
 
 def test_spares_that_start_first_wait_for_their_chain(cluster):
+    cluster.fix_votes()
     voters, spares = cluster.found(), cluster.nodes[3:]
     replicas = cluster.move_replicas_to(*spares)
     spares[0].put("key")
@@ -26,6 +27,7 @@ def test_spares_that_start_first_wait_for_their_chain(cluster):
 
 
 def test_the_chain_returns_with_replicas_that_do_not_vote(cluster):
+    cluster.fix_votes()
     voters, spares = cluster.found(), cluster.nodes[3:5]
     replicas = cluster.move_replicas_to(*spares)
     spares[0].put("key")

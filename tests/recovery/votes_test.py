@@ -52,6 +52,21 @@ def test_a_spare_replaces_a_running_voter_and_then_a_lost_one(cluster):
     wait_until("the surplus replica withdraws", lambda: set(cluster.replicas(c)) == {c, d, spare})
 
 
+def test_a_drained_node_hands_over_its_replica_and_its_vote(cluster):
+    a, b, c = cluster.found_with(5)
+    d = cluster.nodes[3]
+    check("too few nodes" in a.printed("drain", codes=(1,)), "a drain without a successor is not refused")
+    cluster.start(d)
+    d.check_objects(5)
+    a.run("drain")
+    cluster.cut_power(a, b)
+    d.put("with two of three")
+    cluster.start(a)
+    wait_until("status names the drain", lambda: c.advice("drain [0-9a-f]+ --undo"))
+    wait_until("a can undo it", lambda: a.run("drain", "--undo", codes=(0, 1)).returncode == 0)
+    wait_for_voters(c, a, c, d)
+
+
 def test_a_voter_that_cannot_write_gives_its_vote_to_a_spare(cluster):
     for node in cluster.nodes:
         node.options += ["--replace-after", "2s"]

@@ -416,6 +416,7 @@ std::string replication_room::text_of(const event& what) const {
       return "fenced: " + words_.name_of(what.other) + " holds another log, nothing is overwritten";
     case event::kind::overflow: return "some events were lost";
     case event::kind::node_id_contested: return "another process has the id of its node: " + words_.name_of(what.other);
+    case event::kind::needs_witness:
     case event::kind::settings_differ:
     case event::kind::value_refused:
     case event::kind::replica_slow:

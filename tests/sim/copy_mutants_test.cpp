@@ -5,8 +5,6 @@
 #include <vector>
 
 #include "catch.hpp"
-#include "node/mutant.hpp"
-#include "node/procedures/departure.hpp"
 #include "replication/reads/local_read.hpp"
 #include "replication/simulated_healing_chain.hpp"
 #include "replication/steady_chain.hpp"
@@ -92,55 +90,7 @@ bool answers_with_nothing() {
   return chain.world.run_until(says_absent, 2s);
 }
 
-/// Stops a replica like a node that leaves voluntarily.
-void leave(simulated_healing_chain& chain, std::size_t node, std::size_t nodes) {
-  detail::departure leaving;
-  const time_point patience_ends = chain.world.now() + 1min;
-  while (chain.world.now() < patience_ends) {
-    const replication::view now = chain.newest();
-    detail::departure_facts facts{.replicas = {}, .newcomers = {}, .has_company = true};
-    for (const auto& each : now.replicas) {
-      if (each.id.node == chain.node(node)) {
-        facts.has_copy = each.id == chain.replica(node).core().self();
-      } else {
-        facts.replicas.push_back(each.id.node);
-      }
-    }
-    for (const auto& each : now.learners) facts.newcomers.push_back(each.id.node);
-    const auto next = leaving.next(facts, chain.world.now());
-    if (next == detail::departure::step::go) break;
-    for (std::size_t other = 0; next == detail::departure::step::ask && other < nodes; ++other) {
-      if (other != node) chain.say_failed(other, node);
-    }
-    chain.world.run_for(10ms);
-  }
-  chain.crash(node);
-}
-
-/// What a read returns after three nodes have left and restarted one after another, if copying the objects takes a
-/// while.
-std::string read_after_a_rolling_restart() {
-  const auto copies_slowly = [](std::size_t, replication::replica_config&, sim::replica_driving& how) {
-    how.store_parts = 4;
-    how.copy_takes_max = 1s;
-  };
-  simulated_healing_chain chain{{.length = 3, .adapt = copies_slowly}};
-  chain.put("k", "1");
-  for (std::size_t node = 0; node < 3; ++node) {
-    leave(chain, node, 3);
-    chain.restart(node);
-  }
-  return chain.read_within("k", 0).value_or("lost");
-}
-
 }  // namespace
-
-TEST_CASE("mutant: a node that leaves with the last copy loses the data in a rolling restart",
-          "[sim][views][mutants]") {
-  CHECK(read_after_a_rolling_restart() == "1");
-  const planting mistake{artillery::detail::node_mutation::leaves_with_last_copy};
-  CHECK(read_after_a_rolling_restart() == "lost");
-}
 
 TEST_CASE("mutant: an isolated replica that drops all others at once removes healthy replicas from the chain",
           "[sim][views][mutants]") {

@@ -9,7 +9,7 @@ namespace artillery::detail {
 TEST_CASE("mutant: a deposed head shrinks the chain", "[resize][mutants]") {
   const auto shrinks = [] {
     resizing_head head{3, {1, 1}};
-    head.adapt = [](auto, size_answer& answer) { ++answer.epoch; };
+    head.adapt = [](auto, peer_report& answer) { ++answer.epoch; };
     head.round();
     return !head.staying.empty();
   };
@@ -22,7 +22,9 @@ TEST_CASE("mutant: a shrink drops the only complete log", "[resize][mutants]") {
   const auto shrinks = [] {
     resizing_head head{3, {1, 1, false, resizing_head::ids({1})}};
     head.facts.replica.machine = replication::machine_state::catching_up;
-    head.adapt = [](auto node, size_answer& answer) { answer.has_log = node == 3; };
+    head.adapt = [](auto node, peer_report& answer) {
+      answer.log = node == 3 ? log_copy::complete : log_copy::incomplete;
+    };
     head.round();
     return !head.staying.empty();
   };

@@ -300,7 +300,7 @@ def one_chain():
     refuses(a, ["chain", "resize", "2"], 1, "available")
     refuses(a, ["chain", "resize", "1", "--keep", "nobody"], 1, "there is no member 'nobody'")
     b = start("b", expect="2")
-    shows(b, "artillery chain resize")
+    shows(b, "artillery resize")
     grown = json_of(a, "chain", "resize", "2", "--wait", *WAIT)
     check((grown["size"], grown["former_size"], len(grown["replicas"])) == (2, 1, 2), f"a lone node grows: {grown}")
     status = json_of(a, "status")
@@ -308,7 +308,8 @@ def one_chain():
     wait_until("a metric has the size", lambda: a.scraped("artillery_chain_replicas_expected") == 2)
     check("chains" not in json_of(a, "status"), "the status of one chain has no table")
     check(all("http" not in one["tags"] for one in json_of(a, "members")), "the agents publish no further tag")
-    refuses(a, ["drain"], 1, "one chain with its own voters")
+    refuses(a, ["drain"], 1, "too few nodes")
+    refuses(a, ["recover", "--yes"], 1, "a majority of the voters answers")
     refuses(a, ["chain", "restart", "--chain", "0"], 1, "only one chain")
     spare = start("spare", expect="2")
     for agent in (a, b, spare):
@@ -320,8 +321,8 @@ def one_chain():
     check(voters_at(b) == [json_of(b, "status")["id"]] and keys_at(b) == keys, "the kept node has vote and data")
     kept, dropped = text_of(a, "chain", "resize", "1", "--wait", *WAIT).split("may be stopped:")
     check("keep running: b (" in kept and " a (" in dropped and " b (" not in dropped, f"it names nodes: {dropped}")
-    wait_until("a spare can be stopped", lambda: "so it can be stopped" in a.run("can-stop", codes=[1]).stderr)
-    refuses(b, ["can-stop"], 1, "do not stop any agent now")
+    for agent in (a, b):
+        refuses(agent, ["can-stop"], 1, "do not stop any agent now")
 
 
 def engine():

@@ -204,7 +204,8 @@ def every_feature_works(cluster, artillery):
     # Only the tail can promote. That is f, if it has been promoted without the command.
     wait_until("f becomes a replica", lambda: any(do.succeeds("chain promote f", one) for one in (a, spare)))
     check(not do.succeeds("chain restart --yes"), "a chain that serves is not restarted")
-    do.run("chain resize 2 --timeout 30s")
+    do.run("resize 2 --timeout 30s")
+    check(not do.succeeds("recover --yes"), "a chain that serves needs no recovery")
     do.run("chain wait --timeout 30s", spare)
     do.run("put k z", spare)
     do.run("restore backup --dir restored", False)

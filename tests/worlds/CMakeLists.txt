@@ -54,7 +54,7 @@ artillery_world(chain
 artillery_world(nodes
   SOURCES
     nodes/node_checks.cpp nodes/node_cluster.cpp nodes/node_hosts.cpp nodes/node_load.cpp nodes/node_lock_user.cpp
-    nodes/changed_settings.cpp nodes/health_checks.cpp
+    nodes/changed_settings.cpp nodes/health_checks.cpp nodes/life_checks.cpp nodes/life_story.cpp
     nodes/node_operator.cpp nodes/node_process.cpp nodes/node_world.cpp nodes/node_year.cpp nodes/quorum_program.cpp
     nodes/slow_machines.cpp nodes/cluster_changes.cpp nodes/size_checks.cpp nodes/size_story.cpp nodes/voter_checks.cpp
     nodes/simulated_modules.cpp nodes/machine.cpp nodes/stored_keys.cpp

@@ -151,7 +151,7 @@ need_for_tier() {
     (need "$packages_released") || true # this tier builds the released commands, which other checks reuse
     return
   fi
-  local packages=("$packages_redis" "$packages_pip" "$packages_pages" "$packages_site" "$packages_confinement" openssl)
+  local packages=("$packages_redis" "$packages_pip" "$packages_pages" "$packages_site" "$packages_confinement" openssl xz-utils)
   # Without root, the tests that make network namespaces are skipped.
   if ((EUID == 0)); then packages+=("$packages_namespaces" "$packages_mdns"); fi
   (need "${packages[@]}") || true

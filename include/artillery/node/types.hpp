@@ -164,8 +164,8 @@ struct node_config {
   /// clients of the chain, and replace replicas that fail. With 0, this node never hosts a replica. It is a client of
   /// the chain that other nodes form, or of the only node with 1 if no node expects others.
   /// No chain is founded beside a member that holds data under other settings. The chain of a lone node is private
-  /// until `node::async_resize`, or a restart with data and a higher number. After a resize, the chain stores its own
-  /// size.
+  /// until `node::async_resize`, or a restart with data and a higher number. Once a chain exists, its size is the
+  /// number of its voters, or that of the last resize. Before any resize, a higher number at all voters grows it.
   std::size_t expect = 1;
   /// Selects the replica that answers reads of this node.
   read_routing reads = read_routing::own_replica;
@@ -266,12 +266,12 @@ struct node_config {
   /// With 0 (default), it is 10 minutes. Set it alike at all nodes. A key rotation checks only listed
   /// members, so choose a time above the longest downtime that you expect.
   duration forget_after{};
-  /// A voter that is absent, has lost its vote, or cannot write it for this long is replaced by a replica that does
-  /// not vote yet. From 0 to one year. Set it alike at all nodes, and with many chains like
-  /// `chains::config::replace_after`.
+  /// A voter that has lost its vote or cannot write it for this long is replaced, even if it has a replica. So is an
+  /// absent voter whose only successor has no `directory`. Other votes follow their replicas at once. From 0 to one
+  /// year. Set it alike at all nodes, and with many chains like `chains::config::replace_after`.
   duration replace_after = std::chrono::minutes{10};
-  /// With false, no voter is replaced because of its absence or its zone. Votes still follow a resize, a drain and a
-  /// removal. Set it alike at all nodes.
+  /// With false, votes do not follow replicas, and do not move because of their zone. They still follow a resize, a
+  /// drain and a removal. Set it alike at all nodes.
   bool replace_voters = true;
 
   /// Returns `discovery_interfaces` if it is set. Otherwise returns loopback and the interface of `bind`, or an empty
@@ -327,6 +327,13 @@ public:
     ignore_other_keys_ = value;
     return *this;
   }
+  /// Applies only to a restart of the chain. If `value` is true, the chain may restart with this node's copy although
+  /// another running node has a more complete one. The writes that this copy lacks are then lost to the chain.
+  call_options& older_copy(bool value) noexcept {
+    older_copy_ = value;
+    return *this;
+  }
+
   /// @{
   /// Returns the value that was set, or the default.
   [[nodiscard]] duration timeout() const noexcept { return timeout_; }
@@ -334,6 +341,7 @@ public:
   [[nodiscard]] const replication::routing& where() const noexcept { return where_; }
   [[nodiscard]] replication::acknowledgement ack() const noexcept { return ack_; }
   [[nodiscard]] bool ignore_other_keys() const noexcept { return ignore_other_keys_; }
+  [[nodiscard]] bool older_copy() const noexcept { return older_copy_; }
   /// @}
 
   /// @{
@@ -351,6 +359,7 @@ private:
   replication::routing where_;
   replication::acknowledgement ack_ = replication::acknowledgement::all;
   bool ignore_other_keys_ = false;
+  bool older_copy_ = false;
   replication::session_token after_;
 };
 
@@ -365,8 +374,8 @@ public:
   explicit leave_options(duration timeout) noexcept : timeout_{timeout} {}
   /// @}
 
-  /// Sets how long a node with the last complete copy of the chain's data waits until another node has a copy (default:
-  /// one minute). The time must be above 0. `duration::max()` means no limit.
+  /// Sets how long a node that the cluster needs waits for another one to take its place (default: one minute). The
+  /// time must be above 0. `duration::max()` means no limit.
   leave_options& timeout(duration value) noexcept {
     timeout_ = value;
     return *this;
@@ -443,6 +452,46 @@ struct resize_result {
   /// Sets all members.
   resize_result(std::size_t now, std::size_t before, std::string why = {})
       : size{now}, former_size{before}, reason{std::move(why)} {}
+};
+
+/// Options of `node::async_drain`.
+struct drain_options {
+  bool undo = false;  ///< lets a drained node take replicas again
+  /// Time limit of the call (default: one minute). It must be above 0. `duration::max()`: no limit.
+  duration timeout = std::chrono::minutes{1};
+};
+
+/// Options of `node::async_recover`.
+struct recover_options {
+  /// The operator's consent. Without it (default), the call only reports what it would do.
+  bool is_confirmed = false;
+  bool ignores_other_keys = false;  ///< see `force_options::ignore_other_keys`
+  /// Must be above 0. With many chains, it includes the time in which the nodes read their directories.
+  duration timeout = std::chrono::minutes{10};
+};
+
+/// The step by which `node::async_recover` ends an outage.
+enum class recovery_kind : std::uint8_t {
+  none,     ///< there is nothing to recover at this node
+  restart,  ///< no replica of a chain is left, so it continues with this node's copy
+  force,    ///< the majority of the voters is lost, so a new chain begins with this node's copy
+  rebuild,  ///< the table of many chains is lost, and is rebuilt from the nodes' directories
+  keep      ///< this node's chain stays, and the stopped nodes of the chain that it has replaced join it
+};
+/// Returns the name of an enumerator.
+[[nodiscard]] std::string_view to_string(recovery_kind kind) noexcept;
+
+/// Result of `node::async_recover`. It is also set after a refusal, as far as it is known.
+struct recovery_report {
+  recovery_kind kind = recovery_kind::none;  ///< what was done, or would be done
+  std::string copies;                        ///< says how far the copies of the running nodes reach
+  node_id fuller_copy;                       ///< a running node with a more complete copy than this one; or none
+  std::string explanation;                   ///< the step and what it may lose; after an error, its cause and remedy
+
+  // These constructors exist because g++ 12 destroys owning aggregates twice in the full expression of a `co_await`.
+  recovery_report() = default;
+  /// Sets `kind` and `explanation`.
+  recovery_report(recovery_kind step, std::string text) : kind{step}, explanation{std::move(text)} {}
 };
 
 // ---- events ----
@@ -582,8 +631,8 @@ struct node_status {
   std::vector<replica_figures> replicas = {};
   /// The problems as typed findings. The remarks and warnings above are rendered from them.
   health_report health = {};
-  /// Number of replicas that the chain should have: that of the last `node::async_resize`, or else `expect`. With many
-  /// chains, the number of copies of each.
+  /// Number of replicas that the chain should have: that of the last `node::async_resize`, or else the number of its
+  /// voters. With many chains, the number of copies of each.
   std::size_t size = 0;
   bool is_resized = false;  ///< true if `size` comes from `node::async_resize`, so that `expect` no longer sets it
   /// Describes the changes of replicas and voters that are not finished. Empty if this node knows of none.

@@ -358,6 +358,9 @@ struct replica_config {
   duration ack_delay_max = std::chrono::milliseconds{4};
   /// Memory that this replica shares with others of its process. Not set (default): no limit.
   std::shared_ptr<memory_budget> memory = {};
+  /// If true, the replica becomes the only one of its chain only after `peer_hint::confirmed` for each replica in
+  /// `replica_status::accused`. A node sets this: a host that loses packets sees its healthy peers fail.
+  bool has_witnesses = false;
 
   /// Checks the configuration, as `replica::async_run` does. Returns a description of the first problem, for example
   /// "sessions_max is 0; it must be at least 1". Returns an empty string if the configuration is valid.
@@ -484,7 +487,8 @@ struct event {
     /// This tail gave up the copy for the learner `other` at the endpoint `at`: see `cause`. `own` is
     /// `backlog_bytes_max`. The log says what to do, and the learner starts over by itself.
     copy_abandoned,
-    resized  ///< `replica_status::size` has changed; `own` is the number of replicas
+    resized,       ///< `replica_status::size` has changed; `own` is the number of replicas
+    needs_witness  ///< this replica would drop its last peers, and waits: see `replica_status::accused`
   };
 
   kind what = kind::serving;  ///< selects the members that count
@@ -526,7 +530,9 @@ enum class peer_hint : std::uint8_t {
   missed,
   /// The node leaves or has left at its own request. Like `failed`, but it does not count as a failure. The node is
   /// admitted again after a hint `present`, or after ten seconds.
-  left
+  left,
+  /// Other nodes confirm the failure of a node in `replica_status::accused`. Has no effect for any other node.
+  confirmed
 };
 
 /// A change of the chain that an operator requests. The chain also repairs itself without such requests.
@@ -550,7 +556,8 @@ struct view_change {
     restart,
     /// Drops this replica from the view of `epoch`. Unlike after `remove`, it may join again. The request fails with
     /// `errc::stale_epoch` if another view that lists the replica is in force.
-    withdraw
+    withdraw,
+    readmit  ///< undoes `remove`: the node joins again when the chain needs a replica
   };
 
   kind what = kind::repair;  ///< selects the members that count
@@ -563,6 +570,7 @@ struct view_change {
   /// Returns the request of the `kind` with this name.
   [[nodiscard]] static constexpr view_change add(const node_id& node) noexcept { return {kind::add, node}; }
   [[nodiscard]] static constexpr view_change remove(const node_id& node) noexcept { return {kind::remove, node}; }
+  [[nodiscard]] static constexpr view_change readmit(const node_id& node) noexcept { return {kind::readmit, node}; }
   [[nodiscard]] static constexpr view_change promote(const node_id& node) noexcept { return {kind::promote, node}; }
   [[nodiscard]] static constexpr view_change repair() noexcept { return {kind::repair, {}}; }
   [[nodiscard]] static constexpr view_change restart(std::uint64_t epoch = 0) noexcept {
@@ -712,6 +720,8 @@ struct replica_status {
   /// The committed size in this replica's data. It may be outdated unless the replica is in the view.
   chain_size size = {};
   bool has_uncommitted_size = false;  ///< true while a later size waits for its commit
+  /// With `replica_config::has_witnesses`: all other replicas seem to have failed, and these are not confirmed yet.
+  std::vector<node_id> accused = {};
 
   /// Whether its disk or its store keeps this replica from carrying the chain without the others.
   [[nodiscard]] bool is_storage_blocked() const noexcept { return has_store_defect || !disk_remark.empty(); }

@@ -162,6 +162,7 @@ std::string_view event_reporter::name_of(replication::event::kind kind) {
     case event_kind::disk_slow: return "disk_slow";
     case event_kind::copy_abandoned: return "copy_abandoned";
     case event_kind::resized: return "chain_resized";
+    case event_kind::needs_witness: return "needs_witness";
     case event_kind::disk_full: return "disk_full";
     case event_kind::disk_free: return "disk_free";
     case event_kind::data_set_aside: return "data_set_aside";

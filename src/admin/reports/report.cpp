@@ -216,6 +216,7 @@ json status_report(const served_node& node) {
   const artillery::node_status status = node.status();
   const auto& replica = status.replica;
   json chain{{"state", artillery::to_string(status.chain)}, {"remark", status.chain_remark}};
+  chain["drained"] = json::array();
   if (const auto view = node.chain()) {
     chain["epoch"] = view->epoch;
     chain["role"] = role_report(replica.role);
@@ -224,6 +225,7 @@ json status_report(const served_node& node) {
     chain["replicas"] = replicas_report(view->replicas);
     chain["learners"] = replicas_report(view->learners);
     chain["voters"] = replicas_report(view->voters);
+    for (const artillery::node_id& each : view->kept_out) chain["drained"].push_back(artillery::to_string(each));
   }
   json made{{"id", artillery::to_string(status.id)},
             {"name", bytes_to_json(status.name)},

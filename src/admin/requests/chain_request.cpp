@@ -50,7 +50,7 @@ bool serves_private_chain(const served_node& node) {
 nlohmann::json private_chain_refusal() {
   return control::error_reply("not_serving",
                               "this agent serves a private chain (--expect 1); nothing was changed. To add agents, "
-                              "start them with --expect 2 or more, and run `artillery chain resize N` here");
+                              "start them with --expect 2 or more, and run `artillery resize N` here");
 }
 
 /// The reply when `restart` failed.
@@ -62,6 +62,10 @@ nlohmann::json restart_refusal(std::error_code error, const served_node& node) {
                                 "a replica of the chain answers, so its data is not lost; nothing was "
                                 "changed. `artillery chain status` shows the chain. If all agents have just been "
                                 "started, try again in a few seconds");
+  if (error == errc::stale_epoch)
+    return control::error_reply("stale_epoch",
+                                "another agent has a more complete copy; nothing was changed. `artillery recover` "
+                                "names it. Restart the chain at that agent, or stop it first");
   if (error == errc::not_serving)
     return control::error_reply("not_serving",
                                 "this agent knows of no chain to restart: " + node.status().chain_remark);
@@ -91,7 +95,7 @@ std::string why_no_hand_over(const replacement_names& names, const served_node& 
     return names.by + " is drained" + unchanged + "Name another node, or run `artillery drain " + names.by + " --undo`";
   if (const auto view = node.chain(); view && has_entry_of(view->voters, names.gone_id))
     return names.by + " votes already, and so does " + names.gone + unchanged + "Name a node that does not vote yet";
-  return names.gone + " has no vote to hand over" + unchanged + "For more voters, run `artillery chain resize N`";
+  return names.gone + " has no vote to hand over" + unchanged + "For more voters, run `artillery resize N`";
 }
 
 /// The reply when a node could not be replaced: why, and what to do.
@@ -125,7 +129,7 @@ nlohmann::json replace_refusal(std::error_code error, const replacement_names& n
     return control::error_reply(
         "timed_out", "the replacement is not finished: " + by +
                          " has not joined, or no majority of the voters answers. Check `artillery status`, and run the "
-                         "command again. If most voters are lost for good, see `artillery chain repair --force`");
+                         "command again. If most voters are lost for good, see `artillery recover`");
   if (error == errc::outcome_unknown)
     return control::error_reply("outcome_unknown",
                                 "the change was interrupted, and may still take place: run the command again");
@@ -195,7 +199,7 @@ nlohmann::json root_force_refusal(std::error_code error) {
   nlohmann::json reply = control::error_reply(error);
   reply["error"]["message"] =
       "this agent was no replica of the root to the end, or the views are in etcd; nothing was changed. If the table "
-      "of views is lost, run `artillery chain rebuild`";
+      "of views is lost, run `artillery recover`";
   return reply;
 }
 
@@ -243,8 +247,8 @@ std::optional<nlohmann::json> refusal_with_table(const std::string& change, cons
   if (change == "restart") {
     return control::error_reply(
         "invalid_argument",
-        "the views of this cluster are in a table, which cannot be restarted: if it is lost, run `artillery chain "
-        "rebuild`. Otherwise name the chain that has lost its data: artillery chain restart --chain INDEX");
+        "the views of this cluster are in a table, which cannot be restarted: if it is lost, run `artillery "
+        "recover`. Otherwise name the chain that has lost its data: artillery chain restart --chain INDEX");
   }
   // A node that has restarted without a majority has no view of its root.
   if (node.chain() || change == "force") return std::nullopt;
@@ -279,8 +283,9 @@ void handle_chain(served_node& node, const control::message& request, const repl
       throw bad_field{"'change' must be one of add, remove, replace, promote, repair, restart, restart_one and force"};
     }
   }
-  const auto options = artillery::call_options{timeout_field(request.head)}.ignore_other_keys(
-      flag_field(request.head, "other_clusters"));
+  const auto options = artillery::call_options{timeout_field(request.head)}
+                           .ignore_other_keys(flag_field(request.head, "other_clusters"))
+                           .older_copy(flag_field(request.head, "older_copy"));
   node.async_change_chain(what, options, node.bind([done, what, of, &node](std::error_code error) {
     if (!error) return done({{"ok", true}}, std::nullopt);
     done(change_refusal(error, what, of, node), std::nullopt);

@@ -38,6 +38,8 @@ void add_owner_handlers(dispatcher& to, served_node& node);
 void add_object_handlers(dispatcher& to, served_node& node, std::size_t value_size_max);
 /// Requests that change the chain.
 void add_chain_handlers(dispatcher& to, served_node& node);
+/// Requests that drain a node or recover the cluster.
+void add_life_cycle_handlers(dispatcher& to, served_node& node);
 /// Requests for a table of chains.
 void add_table_handlers(dispatcher& to, served_node& node);
 /// Begins the chain of the request's member `chain` again.

@@ -3,11 +3,9 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "admin/control/reply.hpp"
 #include "admin/requests/handlers.hpp"
-#include "admin/requests/member_lookup.hpp"
 #include "admin/requests/request_fields.hpp"
 #include "admin/text/printable.hpp"
 #include "artillery/chains.hpp"
@@ -18,46 +16,12 @@ namespace artillery::admin {
 
 namespace {
 
-using artillery::node_id;
 using artillery::chains::host_status;
-using artillery::membership::member;
 using nlohmann::json;
 
 json refusal_without_table() {
   return control::error_reply("invalid_configuration",
-                              "this agent has one chain with its own voters (no --chains or --authority). "
-                              "To retire a node, run `artillery chain replace OLD NEW` or `artillery chain resize N`");
-}
-
-/// The members, and the nodes of the table that membership has forgotten. An agent that has lost its directory returns
-/// under the same name, so its former node is left out as soon as it holds nothing.
-std::vector<member> drain_candidates(const served_node& node, const std::vector<host_status>& hosts) {
-  std::vector<member> all = present(node.members());
-  for (const host_status& each : hosts) {
-    if (std::ranges::count(all, each.id, &member::id) != 0) continue;
-    if (each.replicas == 0 && std::ranges::count(all, each.name, &member::name) != 0) continue;
-    member& absent = all.emplace_back();
-    absent.id = each.id;
-    absent.name = each.name.empty() ? artillery::to_short_string(each.id) : each.name;
-    absent.state = artillery::membership::member_state::failed;
-  }
-  return all;
-}
-
-void handle_drain(served_node& node, const control::message& request, const reply_handler& done) {
-  const artillery::chains::status known = artillery::chains::status_of(node);
-  if (known.chains.empty()) return done(refusal_without_table(), std::nullopt);
-  const node_id who = request.head.contains("node")
-                          ? node_called(text_field(request.head, "node"), drain_candidates(node, known.hosts))
-                          : node.self().id;
-  const auto reply = [done, who](std::error_code error, const std::string& problem) {
-    if (!error) return done({{"ok", true}, {"id", artillery::to_string(who)}}, std::nullopt);
-    json refusal = control::error_reply(error);
-    if (!problem.empty()) refusal["error"]["message"] = printable(problem);
-    done(std::move(refusal), std::nullopt);
-  };
-  if (flag_field(request.head, "undo")) return artillery::chains::async_cancel_drain(node, who, node.bind(reply));
-  artillery::chains::async_drain(node, who, node.bind(reply));
+                              "this agent has one chain with its own voters (no --chains or --authority)");
 }
 
 json rebuild_reply(std::error_code error, const artillery::chains::rebuild_report& report) {
@@ -132,7 +96,6 @@ void restart_one_of_many(served_node& node, const control::message& request, con
 
 void add_table_handlers(dispatcher& to, served_node& node) {
   to.add("rebuild", std::bind_front(handle_rebuild, std::ref(node)));
-  to.add("drain", std::bind_front(handle_drain, std::ref(node)));
 }
 
 }  // namespace artillery::admin

@@ -1,7 +1,9 @@
 #include "chains/io/chains_driver.hpp"
 
+#include <algorithm>
 #include <asio/post.hpp>
 #include <chrono>
+#include <set>
 #include <utility>
 #include <variant>
 
@@ -127,6 +129,50 @@ void chains_driver::stay() {
 void chains_driver::check_stop(duration timeout, std::function<void(std::error_code, std::string)> done) {
   begin({operator_calls::kind::check_stop, clock::now() + timeout},
         [done = std::move(done)](call_result result) { done(result.error, std::move(result.text)); });
+}
+
+void chains_driver::drain(const node_id& which, const drain_options& how,
+                          std::function<void(std::error_code, std::string)> done) {
+  const auto what = how.undo ? operator_calls::kind::cancel_drain : operator_calls::kind::drain;
+  begin({what, end_of_call(std::min(how.timeout, call_options::default_timeout)), which},
+        [done = std::move(done)](call_result result) { done(result.error, std::move(result.text)); });
+}
+
+/// A rebuild refuses an intact table. Then only single chains can be lost.
+void chains_driver::recover(const recover_options& how, recovery_handler done) {
+  begin(rebuild_options{how.is_confirmed, how.ignores_other_keys, how.timeout},
+        [this, how, done = std::move(done)](const call_result& result) {
+          if (result.error == errc::chain_in_use) return restart_lost_chains(how.is_confirmed, done);
+          done(result.error, describe_rebuild(result.error, result.rebuilt));
+        });
+}
+
+void chains_driver::restart_lost_chains(bool is_confirmed, recovery_handler done) {
+  begin({operator_calls::kind::survey, clock::now() + survey_timeout},
+        [this, is_confirmed, done = std::move(done)](const call_result& survey) {
+          if (survey.error) return done(survey.error, {recovery_kind::none, survey.error.message()});
+          std::set<std::size_t> hosted;
+          for (std::size_t i = 0; i < chains_.count; ++i) {
+            if (replica_of(i) != nullptr) hosted.insert(i);
+          }
+          restart_plan plan = plan_restarts(survey.surveyed, hosted);
+          if (!is_confirmed) plan.chains.clear();
+          restart_each(std::move(plan), done);
+        });
+}
+
+void chains_driver::restart_each(restart_plan plan, recovery_handler done) {
+  if (plan.error || plan.chains.empty()) return done(plan.error, std::move(plan.report));
+  const std::size_t chain = plan.chains.back();
+  plan.chains.pop_back();
+  auto next = [this, chain, plan = std::move(plan), done = std::move(done)](std::error_code error) mutable {
+    plan.error = error;
+    if (error) plan.report.explanation = "chain " + std::to_string(chain) + " was not restarted: " + error.message();
+    restart_each(std::move(plan), std::move(done));
+  };
+  const auto own = replica_of(chain);
+  if (own == nullptr) return next(errc::not_serving);
+  own->async_change(replication::view_change::restart(), restart_timeout, (*parts_.on_strand)(std::move(next)));
 }
 
 void chains_driver::check_resize(std::size_t copies, const resize_options& how, resize_handler done) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "chains/core.hpp"
+#include "chains/fuller_copy.hpp"
 #include "chains/io/hosted_replicas.hpp"
 #include "node/io/chains_module.hpp"
 
@@ -34,6 +35,9 @@ public:
   void on_event(const membership::event& what) override;
   void leave(const leave_options& how, std::function<void(std::error_code)> done) override;
   void stay() override;
+  void drain(const node_id& which, const drain_options& how,
+             std::function<void(std::error_code, std::string)> done) override;
+  void recover(const recover_options& how, recovery_handler done) override;
   void check_stop(duration timeout, std::function<void(std::error_code, std::string)> done) override;
   void check_resize(std::size_t copies, const resize_options& how, resize_handler done) override;
   void resize(std::size_t copies, const resize_options& how, resize_handler done) override;
@@ -77,6 +81,8 @@ private:
   /// Passes an input to the core, and updates it soon.
   template <class Input>
   void input(Input&& give);
+  void restart_lost_chains(bool is_confirmed, recovery_handler done);
+  void restart_each(restart_plan plan, recovery_handler done);
   void update_soon();
   void update();
   void carry_out(output out);

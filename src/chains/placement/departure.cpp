@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <utility>
 
 #include "artillery/error.hpp"
 #include "base/deadline.hpp"
+#include "chains/mutant.hpp"
+#include "node/life_cycle/copy_policy.hpp"
 
 namespace artillery::chains {
 
@@ -16,6 +19,25 @@ constexpr duration withdrawal_time_max = std::chrono::seconds{2};
 /// Time for a replica that was dropped to notify its tail, which then need not wait for its lease.
 constexpr duration departure_interval = std::chrono::milliseconds{50};
 
+/// The tags and the table show what `may_release` needs, so no node is asked.
+detail::peer_reports reports_on(std::size_t chain, const replication::view& view, const table_rows& table,
+                                const host_list& hosts) {
+  std::map<node_id, std::size_t> loads;
+  for (const auto& [index, wanted] : table.wanted) {
+    for (const node_id& each : wanted.nodes) loads[each] += index == chain ? 0 : 1;
+  }
+  detail::peer_reports reports;
+  for (const auto& [id, each] : hosts.all()) {
+    if (!each.is_present) continue;
+    const auto row = table.nodes.find(id);
+    const bool is_usable = row != table.nodes.end() ? !row->second.is_draining : each.tag.cluster == table.cluster.id;
+    reports[id] = {.can_host = is_usable && loads[id] < replicas_per_node_max,
+                   .is_sound = true,
+                   .epoch = has_replica_at(view, id) ? view.epoch : 0};
+  }
+  return reports;
+}
+
 }  // namespace
 
 void departure::begin(call_id call, const leave_options& how, time_point now) {
@@ -25,23 +47,21 @@ void departure::begin(call_id call, const leave_options& how, time_point now) {
   is_forced_ = is_forced_ || how.force();
 }
 
-void departure::update(const table_rows& table, const host_list& hosts, step& at) {
+void departure::update(const table_rows& table, const host_list& hosts, bool has_table, step& at) {
   if (calls_.empty()) return;
-  const auto stays = [&](const node_id& each) { return each != at.settings.id && hosts.is_present(each); };
-  const bool has_company = std::ranges::any_of(hosts.all(), [&](const auto& each) { return stays(each.first); });
   bool withdraws = false;
   std::string only_here;
   for (const auto& [chain, own] : at.facts.replicas) {
     const replication::replica_status& here = own.status;
     if (here.role == replication::role::none || here.role == replication::role::learner) continue;
-    if (std::ranges::any_of(here.view.replicas, [&](const auto& each) { return stays(each.id.node); })) {
-      withdraws = true;
-      continue;
-    }
-    // A copy on a disk returns with this node. So it waits only for a node that is about to take one.
-    const bool has_heir =
-        at.settings.stores_objects ? std::ranges::any_of(table.wanted_of(chain).nodes, stays) : has_company;
-    if (has_heir && !is_forced_) only_here += (only_here.empty() ? "" : ", ") + std::to_string(chain);
+    detail::peer_reports reports = reports_on(chain, here.view, table, hosts);
+    reports.try_emplace(at.settings.id);
+    const detail::release_verdict verdict = detail::may_release({at.settings.id}, here.view, reports);
+    withdraws = withdraws || verdict.is_safe();
+    // Without the table, no node can take the copy. One on a disk returns with this node.
+    const bool can_move = (has_table || !at.settings.stores_objects) && !mutant(chains_mutation::leaves_last_copy);
+    if (verdict.is_worth_waiting() && can_move && !is_forced_)
+      only_here += (only_here.empty() ? "" : ", ") + std::to_string(chain);
   }
   const bool was_waiting = !remark_.empty();
   remark_ = only_here.empty() ? "" : "waiting until another node has a copy of these chains: " + only_here;

@@ -19,7 +19,8 @@ public:
   void undo() {
     if (calls_.empty()) *this = {};
   }
-  void update(const table_rows& table, const host_list& hosts, step& at);
+  /// `has_table`: the table answers, so that replicas can move.
+  void update(const table_rows& table, const host_list& hosts, bool has_table, step& at);
 
   [[nodiscard]] bool is_leaving() const noexcept { return since_.has_value(); }
   /// What the node waits for; empty if it does not wait.

@@ -47,7 +47,7 @@ bool placement::node_load::is_busy() const noexcept {
 }
 
 placement::placement(const table_rows& table, const host_list& hosts, time_point lost_before, time_point unfit_before)
-    : table_{table}, hosts_{hosts}, lost_before_{lost_before} {
+    : table_{table}, hosts_{hosts}, lost_before_{lost_before}, unfit_before_{unfit_before} {
   for (const auto& [id, row] : table.nodes) nodes_[id] = {row.zone, hosts.is_present(id), row.is_draining};
   for (auto& [id, node] : nodes_) {
     node.row = &table.nodes.at(id);
@@ -74,13 +74,11 @@ placement::placement(const table_rows& table, const host_list& hosts, time_point
     if (node.is_draining || (!node.is_present && node.chains.empty())) continue;
     ++members_;
     if (!node.is_present) ++absent_;
-    if (!node.is_present && hosts.absent_since(id) <= lost_before) ++lost_;
   }
 }
 
 bool placement::is_frozen() const noexcept {
-  const bool is_single_loss = absent_ == 1 && lost_ == 1 && members_ >= 3;
-  return absent_ != 0 && 3 * absent_ >= members_ && !is_single_loss;
+  return absent_ != 0 && 3 * absent_ >= members_;
 }
 
 void placement::count(std::size_t chain, bool adds) {
@@ -141,8 +139,8 @@ std::vector<node_id> placement::emptiest(std::size_t count) const {
 std::optional<planned_move> placement::next_move() const {
   auto next = drop_copies();
   if (!next) next = cancel_move();
-  if (next || is_frozen()) return next;
-  next = abandon_move();
+  if (is_frozen() && mutant(chains_mutation::freezes_repairs)) return next;
+  if (!next) next = abandon_move();
   if (!next) next = add_copy();
   if (!next) next = replace_node();
   if (!next) next = relieve_node();
@@ -150,7 +148,7 @@ std::optional<planned_move> placement::next_move() const {
   const auto is_replaced = [](const auto& each) {
     return each.second.moves != 0 && !each.second.chains.empty() && each.second.is_draining;
   };
-  if (next || std::ranges::any_of(nodes_, is_replaced)) return next;
+  if (next || is_frozen() || std::ranges::any_of(nodes_, is_replaced)) return next;
   next = spread_over_zones();
   if (!next) next = balance_replicas();
   return next ? next : balance_heads();
@@ -330,11 +328,17 @@ bool placement::must_go(const node_id& node, std::size_t chain) const {
   if (nodes_.at(node).is_present) return !load.is_moving || !has_replica_at(view, node);
   if (nodes_.at(node).is_draining) return true;
   const auto is_present = [this](const node_id& each) { return hosts_.is_present(each); };
-  const bool has_copy = std::ranges::any_of(view.replicas, [&](const auto& each) { return is_present(each.id.node); });
+  // A node that leaves still passes its copy on.
+  const bool has_copy = std::ranges::any_of(view.replicas, [this](const auto& each) {
+    const host_list::host* const holder = hosts_.find(each.id.node);
+    return holder != nullptr && holder->runs;
+  });
   // A chain that waits for this node would hold up the drain of another one.
   const auto is_drained = [&](const node_id& each) { return is_present(each) && nodes_.at(each).is_draining; };
-  const bool cannot_wait =
-      std::ranges::count_if(load.nodes, is_present) <= 1 || std::ranges::any_of(load.nodes, is_drained);
+  const auto present = std::ranges::count_if(load.nodes, is_present);
+  // With many nodes absent, the others may be about to start. With two copies, each restart leaves only one.
+  const bool has_waited = !is_frozen() || (load.nodes.size() > 2 && hosts_.absent_since(node) <= unfit_before_);
+  const bool cannot_wait = present == 0 || (present == 1 && has_waited) || std::ranges::any_of(load.nodes, is_drained);
   return has_copy && (hosts_.absent_since(node) <= lost_before_ || cannot_wait);
 }
 

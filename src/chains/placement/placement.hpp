@@ -35,7 +35,8 @@ public:
   /// Counts a move as begun. Its chain gets no other one from this object.
   void begin(const planned_move& move);
 
-  /// Whether so many nodes are absent that nothing moves.
+  /// Whether so many nodes are absent that this may be one side of a network partition. Replicas then move only for
+  /// repairs and drains, and no node is forgotten.
   [[nodiscard]] bool is_frozen() const noexcept;
 
 private:
@@ -93,11 +94,11 @@ private:
   const table_rows& table_;
   const host_list& hosts_;
   time_point lost_before_;
+  time_point unfit_before_;
   std::map<node_id, node_load> nodes_;
   std::map<std::size_t, chain_load> chains_;
   std::size_t members_ = 0;                // nodes that are not drained, and are present or hold a chain
   std::size_t absent_ = 0;                 // of these
-  std::size_t lost_ = 0;                   // of the absent ones
   std::vector<std::uint64_t> data_bytes_;  // by chain
 };
 

@@ -1,7 +1,6 @@
 #include "chains/rebuild/inventory.hpp"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -16,10 +15,6 @@ namespace {
 constexpr std::uint8_t inventory_format = 1;
 
 }  // namespace
-
-bool is_fuller(const replication::version& one, const replication::version& other) noexcept {
-  return std::tie(one.epoch, one.seq) > std::tie(other.epoch, other.seq);
-}
 
 std::map<std::size_t, stored_copy> stored_copies(const replica_host& replicas, const facts& here) {
   std::map<std::size_t, stored_copy> all;

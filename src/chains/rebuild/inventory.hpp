@@ -7,6 +7,7 @@
 
 #include "chains/placement/replica_host.hpp"
 #include "chains/step.hpp"
+#include "node/life_cycle/copy_policy.hpp"
 
 // What a rebuild of the table asks each node, on `survey_topic`.
 
@@ -43,8 +44,7 @@ struct inventory {
   copy_count size{};
 };
 
-/// The epoch counts first: a head that was dropped may have many records that were never committed.
-[[nodiscard]] bool is_fuller(const replication::version& one, const replication::version& other) noexcept;
+using detail::is_fuller;
 [[nodiscard]] std::map<std::size_t, stored_copy> stored_copies(const replica_host& replicas, const facts& here);
 
 [[nodiscard]] bytes encode_question(const inventory_question& asked);

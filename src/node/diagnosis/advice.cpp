@@ -30,7 +30,7 @@ std::string last_resort(const node_step& step) {
     return ". This node has no data of the chain: if the chain is lost for good, start it with an empty directory (and "
            "an empty state machine, if any; to continue with its data, call async_adopt in a new cluster)";
   return condition +
-         ", run `artillery chain repair --force` here (in a program: node::async_force_chain): a new chain then begins "
+         ", run `artillery recover` here (in a program: node::async_recover): a new chain then begins "
          "with the data " +
          (step.settings.stores_objects ? "on this node's disk" : "of this node") + advise_on_log(step.facts.replica);
 }
@@ -78,14 +78,14 @@ std::string explain_waiting_nodes(const std::string& names, bool is_one) {
 std::string explain_data_holders(const std::string& holders) {
   return "no new chain is bootstrapped, since it would lack the data of " + holders +
          ". To use that data, give this node a new directory and the same settings. Of several nodes with `expect` 1, "
-         "keep one, and run `artillery chain resize N` there. To move the data to the settings of this node, " +
+         "keep one, and run `artillery resize N` there. To move the data to the settings of this node, " +
          std::string{move_data_advice} +
          ". If nobody needs the data, stop its nodes, and then restart the waiting ones";
 }
 
 std::string explain_lone_holder(const std::string& holder, const std::string& name, std::size_t expect) {
   return "no new chain is bootstrapped, since it would lack the data of " + holder +
-         ". To replicate that data here, run `artillery chain resize " + std::to_string(expect) + "` at " + name +
+         ". To replicate that data here, run `artillery resize " + std::to_string(expect) + "` at " + name +
          " (in a program: node::async_resize; it needs release 0.4). To use the data without a copy, set `expect` 0. "
          "If nobody needs the data, stop that node, and then restart the waiting ones";
 }
@@ -102,12 +102,6 @@ std::string explain_ignored_disk(const std::string& directory) {
   return "the directory " + directory +
          " holds objects, but `store_objects` is false, so this node would serve without them; no data was changed. "
          "Set it to true (artillery agent: leave out --in-memory). If nobody needs the objects, use a new directory";
-}
-
-std::string explain_equal_incarnations(const std::vector<std::string>& names) {
-  if (names.empty()) return {};
-  return listed(names) +
-         " started at the same time, and drew the same incarnation: stop all of these nodes and start them again";
 }
 
 std::string explain_other_chain(const std::string& names) {
@@ -209,8 +203,8 @@ std::string explain_lost_data(const lost_copies& lost, const std::string& copies
            std::string{rebuild_advice};
   if (!is_on_disk) text += ". The chain begins again by itself, empty, once all its nodes run and none has a copy";
   text +=
-      ". To begin again now, run `artillery chain restart` at one node (in a program: node::async_change_chain with "
-      "view_change::restart()), or start all nodes with empty directories (and empty state machines, if any; to "
+      ". To begin again now, run `artillery recover` at one node (in a program: node::async_recover)"
+      ", or start all nodes with empty directories (and empty state machines, if any; to "
       "continue with the data of one, call async_adopt there)";
   if (!step.settings.has_replica())
     text += ". This node has `expect` 0, so run the command at a node with a replica";
@@ -230,13 +224,19 @@ std::string explain_overtaken_force(const std::string& former_vote) {
 
 // --- leaving ---
 
-std::string explain_wait_to_leave(const departure_facts& facts, const node_step& step) {
-  if (!facts.replicas.empty()) return "waiting until the chain goes on without this node";
-  if (facts.newcomers.empty()) return "waiting for another node to copy the chain's data: this node has the only copy";
+std::string explain_wait_to_leave(const release_verdict& verdict, const node_step& step) {
+  const std::string names = step.lives.names_of(verdict.successors);
+  if (verdict.lacks == shortfall::vote)
+    return "waiting until another node votes, since the majority needs this one; the candidates are " + names;
+  if (verdict.lacks == shortfall::log)
+    return "waiting until another node has a complete copy of the replicated log: see the status of the log at " +
+           names;
+  if (std::ranges::count(step.newest_view().kept_out, verdict.successors.front()) != 0)
+    return "waiting for another node to copy the chain's data: this node has the only copy";
   const replication::replica_status& here = step.facts.replica;
   std::string text = "waiting until another node has a complete copy of the chain's data:";
-  for (const node_id& each : facts.newcomers)
-    text += (each == facts.newcomers.front() ? " " : ", ") + step.lives.name_of(each) + progress_of(here, each);
+  for (const node_id& each : verdict.successors)
+    text += (each == verdict.successors.front() ? " " : ", ") + step.lives.name_of(each) + progress_of(here, each);
   if (here.view.leases == replication::lease_mode::timed && here.confirmed_until() <= step.now)
     text += "; copying cannot finish before a majority of the chain's voters answers again";
   return text;

@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
+#include "node/life_cycle/copy_policy.hpp"
 #include "node/node_step.hpp"
-#include "node/procedures/departure.hpp"
 
 // What the procedures of a node say to operators. A text about a problem names its cause and the remedy.
 
@@ -19,8 +19,8 @@ namespace artillery::detail {
 
 /// The remedy for a lost table of views, or a lost root. It follows a condition.
 inline constexpr std::string_view rebuild_advice =
-    "keep all directories, start all nodes that you can, and run `artillery chain rebuild` at one of them (in a "
-    "program: chains::async_rebuild)";
+    "keep all directories, start all nodes that you can, and run `artillery recover` at one of them (in a "
+    "program: node::async_recover)";
 
 // --- founding, and waiting for a chain ---
 
@@ -37,8 +37,6 @@ inline constexpr std::string_view earlier_vote_advice =
 /// Precedes the remark of a node that waits, if its directory was used in the cluster `name`.
 [[nodiscard]] std::string explain_former_cluster(const std::string& name);
 [[nodiscard]] std::string explain_rolled_back_votes();
-/// Empty if there are no such nodes.
-[[nodiscard]] std::string explain_equal_incarnations(const std::vector<std::string>& names);
 /// Returns the nodes whose votes the founding of the chain still needs, with their addresses.
 [[nodiscard]] std::string describe_missing_votes(const node_step& step);
 /// Says which voters of its chain a restarted node needs, and what to do if they are lost.
@@ -87,7 +85,7 @@ inline constexpr std::string_view last_copy_leaves_notice =
 inline constexpr std::string_view last_copy_stays_advice =
     "this node does not leave: it has the only complete copy of the chain's data, and no other node got one in time. "
     "Leave later, or by force, which loses the data";
-[[nodiscard]] std::string explain_wait_to_leave(const departure_facts& facts, const node_step& step);
+[[nodiscard]] std::string explain_wait_to_leave(const release_verdict& verdict, const node_step& step);
 
 // --- ids, addresses and keys ---
 

@@ -125,7 +125,7 @@ std::string explain_lost_majority(const replication::view& chain, const chain_li
                                                      [&](const auto& each) { return lives.is_own(each.id.node); });
     if (has_copy)
       text += ". Only if they are lost for good" + std::string{lives.uses_keys() ? but_not_keys : ""} +
-              ", run `artillery chain repair --force` here (in a program: node::async_force_chain)";
+              ", run `artillery recover` here (in a program: node::async_recover)";
     if (!has_copy)
       text +=
           ". Only if they are lost for good, and no node has a copy of the data, stop these nodes and start them "
@@ -135,7 +135,7 @@ std::string explain_lost_majority(const replication::view& chain, const chain_li
   }
   return "no majority of the chain's voters is available, so " + unanswered + describe_lost_votes(chain, lives) +
          ". If the lost voters cannot come back" + std::string{lives.uses_keys() ? but_not_keys : ""} +
-         ", run `artillery chain repair --force` at one node (in a program: node::async_force_chain). If no node has "
+         ", run `artillery recover` at one node (in a program: node::async_recover). If no node has "
          "a copy of the data, stop these nodes and start them again with empty directories (and empty state machines, "
          "if any; to continue with the data of one, call async_adopt there)";
 }
@@ -154,14 +154,14 @@ std::optional<finding> find_private_chain(const chain_lives& lives) {
   if (all_wait) {
     return make_finding(finding_code::private_chain, lives.own(),
                         "this node has a private chain, which " + names + " cannot join yet",
-                        "To replicate it, run `artillery chain resize N` here (in a program: node::async_resize)");
+                        "To replicate it, run `artillery resize N` here (in a program: node::async_resize)");
   }
   return make_finding(
       finding_code::private_chain, lives.own(),
       "this node has a private chain (it began with `expect` 1, the default). It shares no objects or locks with " +
           names + ", so two nodes can hold the same lock at once",
       "Choose the node whose data you keep. Start the others with new directories and `expect` N of 2 or more "
-      "(artillery agent --expect), and run `artillery chain resize N` at that node. Or set `expect` 0 at all but one. "
+      "(artillery agent --expect), and run `artillery resize N` at that node. Or set `expect` 0 at all but one. "
       "Chains are never merged: save other data with `artillery backup FILE` first. If "
       "you use only membership and shared state, set `expect` to 0 and `needs_chain` to false (--no-chain)");
 }

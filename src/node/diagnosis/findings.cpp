@@ -45,7 +45,7 @@ constexpr std::array<finding_kind, detail::finding_codes> kinds{{
     {single_copy, warning, field::warnings, "Start the other nodes"},
     {copies_missing, warning, field::none, "Start the missing nodes or spare ones, and wait for their copies"},
     {stop_unsafe, notice, field::none, "Wait for `artillery can-stop` before you stop a node"},
-    {voter_missing, warning, field::warnings, "Wait for `replace_after`, or run `artillery chain replace`"},
+    {voter_missing, warning, field::warnings, "Start it or another node, or run `artillery chain replace`"},
     {vote_lost, warning, field::warnings, "Wait for `replace_after`, or run `artillery chain replace`"},
     {vote_in_memory, notice, field::vote, "Restart it with a directory"},
     {vote_unwritable, warning, field::hint, "Free space in its directory"},
@@ -65,8 +65,7 @@ constexpr std::array<finding_kind, detail::finding_codes> kinds{{
     {data_unused, warning, field::warnings, "Start the node as before, or back that folder up and remove it"},
     {data_damaged, warning, field::warnings, "Keep that folder until the chain serves with all its data"},
     {data_missing, warning, field::warnings, "Put the folder back, or restore a backup"},
-    {private_chain, warning, field::warnings,
-     "Run `artillery chain resize N` at one node, and give the others `expect` N or 0"},
+    {private_chain, warning, field::warnings, "Run `artillery resize N`, and give the others `expect` N or 0"},
     {state_machine_failed, critical, field::warnings, "Repair the state machine, and restart its node"},
     {state_machine_stalled, critical, field::warnings, "Check the disk and the state machine of that node"},
     {log_incomplete, warning, field::warnings, "Wait for its state machine, or start its `replicated_log`"},
@@ -91,6 +90,8 @@ constexpr std::array<finding_kind, detail::finding_codes> kinds{{
     {maps_incomplete, warning, field::warnings, "Raise `maps_bytes_max` (artillery agent --state-memory-max)"},
     {zone_holds_majority, warning, field::warnings, "Start nodes in at least three zones"},
     {move_stalled, warning, field::warnings, "Check the ports, the disk and the status of that node"},
+    {no_leader, warning, field::warnings, "Let a replica call `async_lead`"},
+    {node_drained, notice, field::none, "To admit it again, run `artillery drain NODE --undo`"},
 }};
 static_assert(std::ranges::is_sorted(kinds, {}, &finding_kind::code));
 static_assert(kinds.size() == detail::end_of_enumerators<finding_code>());

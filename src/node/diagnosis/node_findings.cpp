@@ -50,10 +50,19 @@ void examine_directory(const examined_node& node, const finding_sink& found) {
 }
 
 void examine_expect(const examined_node& node, const finding_sink& found) {
-  if (!node.settings.has_own_chain || node.settings.expect != 1 || node.size <= 1) return;
-  found.add(finding_code::settings_differ,
-            "`expect` is 1, so this node would not rejoin its chain after a start without its directory",
-            "Set it to " + std::to_string(node.size) + " for the next start (artillery agent --expect)");
+  const std::size_t expect = node.settings.expect;
+  if (!node.settings.has_own_chain || expect == 0 || expect >= node.size || (expect > 1 && node.status.is_resized))
+    return;
+  const std::string remedy =
+      "Set it to " + std::to_string(node.size) + " for the next start (artillery agent --expect)";
+  if (expect == 1) {
+    found.add(finding_code::settings_differ,
+              "`expect` is 1, so this node would not rejoin its chain after a start without its directory", remedy);
+  } else {
+    found.add(finding_code::settings_differ,
+              "`expect` is " + std::to_string(expect) + ", but the size of the chain is " + std::to_string(node.size),
+              remedy + ". To shrink the chain, run `artillery resize " + std::to_string(expect) + '`');
+  }
   found.all.back().severity = finding_severity::notice;
 }
 
@@ -129,7 +138,7 @@ void examine_own_place(const examined_node& node, const finding_sink& found) {
 }
 
 std::string note_on_replacement(const node_settings& settings) {
-  return settings.replace_voters ? ". Otherwise a replica gets the vote after `replace_after`" : "";
+  return settings.replace_voters ? ". Otherwise a replica gets the vote automatically" : "";
 }
 
 /// Names a voter that is gone, or says that one is missing, and a spare node that could vote in its place.
@@ -235,6 +244,31 @@ void examine_copies(const examined_node& node, const finding_sink& found) {
   }
 }
 
+void examine_drained(const examined_node& node, const finding_sink& found) {
+  std::vector<node_id> present = node.lives.others();
+  present.push_back(node.settings.id);
+  for (const node_id& each : present) {
+    const bool is_removed = std::ranges::count(node.chain.kept_out, each) != 0;
+    if (!is_removed && std::ranges::count(node.facts.drained, each) == 0) continue;
+    const std::string command = is_removed && node.settings.chains != 0 ? "chain add " + to_short_string(each)
+                                                                        : "drain " + to_short_string(each) + " --undo";
+    found.about(each).add(finding_code::node_drained,
+                          node.lives.name_of(each) + " is drained or was removed, so it gets no replica and no vote",
+                          "To admit it again, run `artillery " + command + '`');
+  }
+}
+
+/// From its first term on, a log accepts only the entries of a leader.
+void examine_leader(const examined_node& node, const finding_sink& found) {
+  const auto& log = node.facts.log;
+  if (!log || log->state != replication::machine_state::complete || log->term == 0 || log->leader) return;
+  found.add(
+      finding_code::no_leader,
+      "the replicated log has had no leader since term " + std::to_string(log->term) + ", so it accepts no entries",
+      "If this lasts, let a replica call `async_lead`. A spare cannot lead: give it a replica with `artillery "
+      "drain` of another node");
+}
+
 void examine_stop(const examined_node& node, const finding_sink& found) {
   const replication::view& chain = node.chain;
   std::string why = why_not_to_stop(chain, node.size, node.lives);
@@ -292,11 +326,13 @@ std::vector<finding> examine_node(const examined_node& node) {
   if (node.has_chain()) {
     examine_own_writes(node, found);
     examine_stop(node, found);
+    examine_leader(node, found);
   }
   if (node.chain.epoch != 0) {
     examine_own_place(node, found);
     examine_voters(node, found);
     examine_copies(node, found.about({}));
+    examine_drained(node, found);
   }
   return all;
 }

@@ -8,7 +8,7 @@ std::string describe_failed_voter(const replication::member& voter, const node_s
                                   const chain_lives& lives) {
   return "the voter " + lives.name_of(voter.id.node) +
          (lives.has_lost_vote(voter) ? " has lost its vote: " : " does not answer: ") +
-         (settings.replace_voters ? "wait for `replace_after`, or " : "") +
+         (settings.replace_voters ? "start it or another node, or " : "") +
          "run `artillery chain replace OLD NEW` (a vote moves only while a majority of the voters runs)";
 }
 
@@ -17,7 +17,7 @@ std::string describe_pending(const node_settings& settings, const replication::c
                              const std::vector<std::string>& remarks) {
   if (chain.epoch == 0) return settings.has_own_chain && settings.needs_chain ? "waiting for a chain" : "";
   const bool is_resized = size.serial != 0;
-  const std::size_t wanted = is_resized ? size.replicas : settings.expect;
+  const std::size_t wanted = is_resized ? size.replicas : unresized_size(settings, chain, lives);
   const bool is_resizing = is_resized && (!size.is_trimmed || chain.voters.size() > wanted);
   const std::string subject = settings.chains == 0 ? "the chain" : "the root";
   std::string text;
@@ -32,7 +32,6 @@ std::string describe_pending(const node_settings& settings, const replication::c
   if (!chain.voters.empty()) compare(chain.voters.size(), "voters");
   for (const std::string& each : remarks) add(each);
   if (text.empty() && is_resizing) add("the head of " + subject + " finishes the resize");
-  // A spare takes over the replica of a failed node long before its vote.
   for (const replication::member& each : chain.voters) {
     const bool is_absent = !lives.is_own(each.id.node) && !lives.is_present(each.id.node);
     if (text.empty() && (is_absent || lives.has_lost_vote(each))) add(describe_failed_voter(each, settings, lives));

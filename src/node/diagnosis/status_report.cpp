@@ -166,7 +166,9 @@ node_status status_of(const node_settings& settings, const node_report& of_core,
                            status,
                            chain,
                            lives,
-                           size.serial != 0 ? size.replicas : settings.default_size(facts.replica.view)};
+                           size.serial != 0
+                               ? size.replicas
+                               : unresized_size(settings, chain.epoch != 0 ? chain : facts.replica.view, lives)};
   add_size(node, size, status);
   status.health.findings = examine_node(node);
   add_data_chains(facts.chains, status);

@@ -146,6 +146,18 @@ void action_runner::perform(action::cancel_retire& /*what*/) {
   modules_.replica->cancel_retire();
 }
 
+void action_runner::perform(action::forget_view& /*what*/) {
+  replication::embedding::forget_view(*modules_.replica);
+}
+
+void action_runner::perform(action::rename_replica& /*what*/) {
+  replication::embedding::rename(*modules_.replica);
+}
+
+void action_runner::perform(action::resign& what) {
+  replication::embedding::set_resigned(*modules_.replica, what.resigns);
+}
+
 void action_runner::perform(action::change_view& what) {
   modules_.replica->async_change(what.what, what.timeout, reply_with_error(what.reply));
 }
@@ -221,11 +233,19 @@ void action_runner::perform(action::leave_register& /*what*/) {
 void action_runner::perform(action::store_genesis& what) {
   auto write = modules_.directory->writer_of({what.genesis, modules_.config.cluster});
   if (what.reply) return joined_file_.run(std::move(write), reply_with_error(what.reply));
-  const auto written = [this](std::error_code error) {
+  store_file("joined", std::move(write));
+}
+
+void action_runner::perform(action::store_lineage& what) {
+  store_file("lineage", modules_.directory->register_writer("lineage", encode_lineage(what.known)));
+}
+
+void action_runner::store_file(const std::string& name, std::function<std::error_code()> write) {
+  const auto written = [this, name](std::error_code error) {
     if (!error) return;
-    modules_.log(log_level::warning, "directory " + modules_.directory->path() +
-                                         ": the file 'register/joined' cannot be written: " +
-                                         explain_disk_error(error) + ". It is tried again after the next start");
+    modules_.log(log_level::warning, "directory " + modules_.directory->path() + ": the file 'register/" + name +
+                                         "' cannot be written: " + explain_disk_error(error) +
+                                         ". It is tried again after the next start");
   };
   joined_file_.run(std::move(write), on_strand_.even_if_stopped(written));
 }
@@ -302,13 +322,7 @@ void action_runner::perform(action::write_size& what) {
 }
 
 void action_runner::perform(action::store_size& what) {
-  const auto written = [this](std::error_code error) {
-    if (!error) return;
-    modules_.log(log_level::warning, "directory " + modules_.directory->path() +
-                                         ": the file 'register/size' cannot be written: " + explain_disk_error(error) +
-                                         ". It is tried again after the next start");
-  };
-  joined_file_.run(modules_.directory->size_writer(what.known), on_strand_.even_if_stopped(written));
+  store_file("size", modules_.directory->register_writer("size", encode_size_record(what.known)));
 }
 
 void action_runner::perform(action::want_replicas& what) {

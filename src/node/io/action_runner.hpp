@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -43,6 +44,9 @@ private:
   void perform(action::hint& what);
   void perform(action::retire& what);
   void perform(action::cancel_retire& what);
+  void perform(action::forget_view& what);
+  void perform(action::rename_replica& what);
+  void perform(action::resign& what);
   void perform(action::change_view& what);
   void perform(action::locate_voters& what);
   void perform(action::found_register& what);
@@ -57,6 +61,7 @@ private:
   void perform(action::force_from_copy& what);
   void perform(action::leave_register& what);
   void perform(action::store_genesis& what);
+  void perform(action::store_lineage& what);
   void perform(action::start_client& what);
   void perform(action::move_client& what);
   void perform(action::bind_client& what);
@@ -72,6 +77,8 @@ private:
   [[nodiscard]] auto reply_with_error(std::optional<ticket> to);
   [[nodiscard]] auto reply_with_view(ticket to);
   [[nodiscard]] auto reply_with_register(ticket to);
+  /// Writes a file of the folder `register`, and logs a failure.
+  void store_file(const std::string& name, std::function<std::error_code()> write);
   void collect_answers(std::uint64_t query, node_reply so_far);
 
   node_modules& modules_;

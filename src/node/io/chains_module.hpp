@@ -46,6 +46,12 @@ public:
   virtual void stay() = 0;
   /// `done` receives why no node should be stopped now; an empty text if any one can.
   virtual void check_stop(duration timeout, std::function<void(std::error_code, std::string)> done) = 0;
+  /// See `chains::async_drain`.
+  virtual void drain(const node_id& which, const drain_options& how,
+                     std::function<void(std::error_code, std::string)> done) = 0;
+  using recovery_handler = std::function<void(std::error_code, recovery_report)>;
+  /// See `node::async_recover`.
+  virtual void recover(const recover_options& how, recovery_handler done) = 0;
   using resize_handler = std::function<void(std::error_code, resize_result)>;
   /// Reports why `resize` would be refused, and changes nothing. The node resizes its root between the two calls.
   virtual void check_resize(std::size_t copies, const resize_options& how, resize_handler done) = 0;

@@ -335,9 +335,11 @@ void node::start_change_chain(detail::node_impl& impl, replication::view_change 
   const detail::node_modules& modules = impl.modules();
   if (modules.replica == nullptr) return done(errc::not_serving);
   // Replicas that run with other keys may have the data that a restart gives up.
-  if (what.what == replication::view_change::kind::restart && !impl.take_disregard() && !options.ignore_other_keys() &&
+  const bool restarts = what.what == replication::view_change::kind::restart;
+  if (restarts && !impl.take_disregard() && !options.ignore_other_keys() &&
       !detail::lives_of(detail::settings_of(modules.config), modules.facts()).key_mismatches().empty())
     return done(errc::unknown_key);
+  if (restarts && !options.older_copy()) return impl.restart_chain(what, options.timeout(), std::move(done));
   modules.replica->async_change(what, options.timeout(), forwarding(std::move(done)));
 }
 
@@ -349,6 +351,16 @@ void node::start_replace_node(detail::node_impl& impl, const node_id& gone, cons
 void node::start_force_chain(detail::node_impl& impl, const force_options& how,
                              completion<detail::force_signature> done) {
   impl.force_chain(how, std::move(done));
+}
+
+void node::start_drain(detail::node_impl& impl, const node_id& which, const drain_options& how,
+                       completion<detail::drain_signature> done) {
+  impl.drain(which, how, std::move(done));
+}
+
+void node::start_recover(detail::node_impl& impl, const recover_options& how,
+                         completion<detail::recover_signature> done) {
+  impl.recover(how, std::move(done));
 }
 
 void node::start_can_stop(detail::node_impl& impl, duration timeout, completion<detail::can_stop_signature> done) {

@@ -224,16 +224,17 @@ std::function<std::error_code()> node_directory::address_writer(const stored_add
   };
 }
 
-std::function<std::error_code()> node_directory::size_writer(const size_record& known) const {
-  return [lock = lock_, file = register_path() + "/size", content = encode_size_record(known)] {
+std::function<std::error_code()> node_directory::register_writer(const std::string& name, bytes content) const {
+  return [lock = lock_, file = register_path() + '/' + name, content = std::move(content)] {
     return net::replace_file(file, content.text());
   };
 }
 
-size_record node_directory::stored_size() const {
+std::vector<std::byte> node_directory::register_file(const std::string& name) const {
   constexpr std::size_t size_max = 4096;
   std::vector<std::byte> content;
-  return net::read_file(register_path() + "/size", size_max, content) ? size_record{} : decode_size_record(content);
+  if (net::read_file(register_path() + '/' + name, size_max, content)) content.clear();
+  return content;
 }
 
 stored_address node_directory::last_address() const {

@@ -5,12 +5,13 @@
 #include <memory>
 #include <string>
 #include <system_error>
+#include <vector>
 
+#include "artillery/bytes.hpp"
 #include "artillery/endpoint.hpp"
 #include "artillery/node_id.hpp"
 #include "net/file/locked_directory.hpp"
 #include "node/joined_chain.hpp"
-#include "node/size_record.hpp"
 
 namespace artillery::detail {
 
@@ -54,9 +55,10 @@ public:
   /// Likewise for the file `address`.
   [[nodiscard]] std::function<std::error_code()> address_writer(const stored_address& last) const;
   [[nodiscard]] stored_address last_address() const;
-  /// Likewise for the file `register/size`.
-  [[nodiscard]] std::function<std::error_code()> size_writer(const size_record& known) const;
-  [[nodiscard]] size_record stored_size() const;
+  /// Likewise for a small file of the folder `register`, such as `size`.
+  [[nodiscard]] std::function<std::error_code()> register_writer(const std::string& name, bytes content) const;
+  /// Returns the content of such a file; nothing if it cannot be read.
+  [[nodiscard]] std::vector<std::byte> register_file(const std::string& name) const;
 
   /// Returns why the directory cannot be used, as text for users. Empty if it can.
   [[nodiscard]] const std::string& problem() const noexcept { return problem_; }

@@ -24,6 +24,7 @@ namespace {
 
 constexpr std::string_view binding_remark = "binding the sockets";
 constexpr std::string_view down_remark = "the node is not running";
+constexpr std::string_view invalid_timeout_remark = "invalid timeout: expected a time above 0";
 /// Limits the open resizes, and likewise the waits. Each one sends queries of its own.
 constexpr std::size_t resizes_max = 64;
 
@@ -109,7 +110,10 @@ void node_impl::come_up(std::optional<discovery::event> first_discovery) {
   const joined_chain joined = modules_.directory ? modules_.directory->joined() : joined_chain{};
   if (joined.genesis == 0 && modules_.directory && modules_.directory->has_damaged_log()) modules_.note_damaged_log();
   node_facts facts = modules_.facts();
-  if (modules_.directory && !facts.is_private) facts.stored_size = modules_.directory->stored_size();
+  if (modules_.directory && !facts.is_private) {
+    facts.stored_size = decode_size_record(modules_.directory->register_file("size"));
+    facts.stored_lineage = decode_lineage(modules_.directory->register_file("lineage"));
+  }
   const endpoint membership_at = modules_.cluster->local_endpoint();
   if (joined.genesis == unreadable_genesis)
     modules_.log(log_level::warning,
@@ -178,7 +182,8 @@ void node_impl::stop(std::error_code why) {
   events_.close(end);
   plain_calls_.close(end);
   force_calls_.close(errc::not_running);
-  stop_checks_.close(errc::not_running);
+  text_calls_.close(errc::not_running);
+  recoveries_.close(errc::not_running);
   if (resizes_) resizes_->end_all(errc::not_running);
   resize_results_.close(errc::not_running);
   settled_results_.close(errc::not_running);
@@ -326,7 +331,8 @@ void node_impl::carry_out(node_output output) {
     if (resizes_) resizes_->on_result(each);
     plain_calls_.complete(each.call, each.error);
     force_calls_.complete(each.call, each.error, std::move(each.forced));
-    stop_checks_.complete(each.call, each.error, std::move(each.stop_remark));
+    text_calls_.complete(each.call, each.error, std::move(each.text));
+    recoveries_.complete(each.call, each.error, std::move(each.recovery));
   }
   if (output.stop) stop(*output.stop);
 }
@@ -406,6 +412,54 @@ void node_impl::force_chain(const force_options& how, completion<force_signature
   });
 }
 
+void node_impl::drain(const node_id& which, const drain_options& how, completion<drain_signature> when_over) {
+  if (how.timeout <= duration{0}) return when_over(errc::invalid_argument, std::string{invalid_timeout_remark});
+  net::submit(shared_from_this(), [which, how, when_over = std::move(when_over)](node_impl& self) mutable {
+    if (!self.is_up()) return when_over(errc::not_running, std::string{down_remark});
+    const call_id call = self.next_call_++;
+    self.text_calls_.add(call, std::move(when_over));
+    if (self.modules_.chains != nullptr) {
+      return self.modules_.chains->drain(which, how, [&self, call](std::error_code error, std::string problem) {
+        self.text_calls_.complete(call, error, std::move(problem));
+      });
+    }
+    self.core_->drain(call, which, how, clock::now());
+    self.update_soon();
+  });
+}
+
+void node_impl::recover(const recover_options& how, completion<recover_signature> when_over) {
+  if (how.timeout <= duration{0})
+    return when_over(errc::invalid_argument, {recovery_kind::none, std::string{invalid_timeout_remark}});
+  net::submit(shared_from_this(), [how, when_over = std::move(when_over)](node_impl& self) mutable {
+    if (!self.is_up()) return when_over(errc::not_running, {recovery_kind::none, std::string{down_remark}});
+    const call_id call = self.next_call_++;
+    self.recoveries_.add(call, std::move(when_over));
+    if (self.modules_.chains != nullptr) {
+      return self.modules_.chains->recover(how, [&self, call](std::error_code error, recovery_report report) {
+        self.recoveries_.complete(call, error, std::move(report));
+      });
+    }
+    self.core_->recover({call, how}, clock::now());
+    self.update_soon();
+  });
+}
+
+void node_impl::restart_chain(const replication::view_change& what, duration timeout, done when_over) {
+  if (timeout <= duration{0}) return when_over(errc::invalid_argument);
+  const recover_call asked{next_call_++, {.is_confirmed = true, .ignores_other_keys = true, .timeout = timeout}, what};
+  on_cancel(when_over.slot(), shared_from_this(), [call = asked.call](node_impl& self) {
+    self.plain_calls_.cancel(call);
+    if (self.core_) self.core_->cancel(call);
+  });
+  net::submit(shared_from_this(), [asked, when_over = std::move(when_over)](node_impl& self) mutable {
+    if (!self.is_up()) return when_over(self.phase_ == phase::running ? errc::not_serving : errc::not_running);
+    self.plain_calls_.add(asked.call, std::move(when_over));
+    self.core_->recover(asked, clock::now());
+    self.update_soon();
+  });
+}
+
 void node_impl::can_stop(duration timeout, completion<can_stop_signature> when_over) {
   if (timeout < std::chrono::milliseconds{1} || timeout > membership::query_timeout_max)
     return when_over(errc::invalid_argument, {});
@@ -413,11 +467,11 @@ void node_impl::can_stop(duration timeout, completion<can_stop_signature> when_o
     if (self.phase_ != phase::running) return when_over(errc::not_running, {});
     if (!self.core_) return when_over({}, std::string{down_remark});
     const call_id call = self.next_call_++;
-    self.stop_checks_.add(call, std::move(when_over));
+    self.text_calls_.add(call, std::move(when_over));
     if (self.modules_.chains == nullptr) return self.check_own_chain(call, timeout);
     self.modules_.chains->check_stop(timeout, [&self, call, timeout](std::error_code error, std::string remark) {
       if (!error && remark.empty() && self.modules_.config.chains.has_root) return self.check_own_chain(call, timeout);
-      self.stop_checks_.complete(call, error, std::move(remark));
+      self.text_calls_.complete(call, error, std::move(remark));
     });
   });
 }

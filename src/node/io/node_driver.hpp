@@ -47,6 +47,10 @@ public:
   void leave(std::string reason, const leave_options& how, done when_over);
   void replace_node(const node_id& gone, const node_id& by, duration timeout, done when_over);
   void force_chain(const force_options& how, completion<force_signature> when_over);
+  void drain(const node_id& which, const drain_options& how, completion<drain_signature> when_over);
+  void recover(const recover_options& how, completion<recover_signature> when_over);
+  /// Restarts the chain, unless a running node has a more complete copy.
+  void restart_chain(const replication::view_change& what, duration timeout, done when_over);
   void can_stop(duration timeout, completion<can_stop_signature> when_over);
   void survey(done when_over);
   void resize(std::size_t size, resize_options how, completion<resize_signature> when_over);
@@ -119,7 +123,8 @@ private:
   waiting_list<done_signature> plain_calls_;
   std::set<call_id> leaves_;  // that the core works on
   waiting_list<force_signature> force_calls_;
-  waiting_list<can_stop_signature> stop_checks_;
+  waiting_list<can_stop_signature> text_calls_;  // stop checks and drains
+  waiting_list<recover_signature> recoveries_;
   waiting_list<resize_signature> resize_results_;
   waiting_list<settled_signature> settled_results_;
   std::optional<resize_calls> resizes_;                     // from when the modules are up

@@ -66,7 +66,7 @@ void resize_calls::on_result(const call_result& result) {
 void resize_calls::end(call_id id, std::error_code error) {
   auto call = calls_.extract(id);
   if (call.empty()) return;
-  core_.cancel_resize(id);
+  core_.cancel(id);
   call.mapped().done(error, std::move(call.mapped().result));
 }
 

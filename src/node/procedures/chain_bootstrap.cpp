@@ -75,6 +75,11 @@ void chain_bootstrap::share(std::uint64_t genesis, std::size_t expect, std::uint
   decide(now);
 }
 
+void chain_bootstrap::rename(std::uint64_t incarnation) {
+  config_.self.id.incarnation = incarnation;
+  table_ = replica_table{own_run_of(config_)};
+}
+
 void chain_bootstrap::move(const endpoint& at) {
   moved_to_ = at;
   settle_address();
@@ -311,8 +316,7 @@ void chain_bootstrap::consider_proposing(time_point now) {
     remark_ = "waiting for " + std::to_string(config_.expect - known.size()) +
               " more: " + std::to_string(known.size()) + " of the expected " + std::to_string(config_.expect) +
               " nodes are known";
-    for (const std::string& why :
-         {table_.other_expectations(), table_.out_of_reach(), explain_equal_incarnations(table_.ambiguous())}) {
+    for (const std::string& why : {table_.other_expectations(), table_.out_of_reach()}) {
       if (!why.empty()) remark_ += "; " + why;
     }
     if (config_.restored != 0) remark_ += restore_advice;

@@ -85,6 +85,12 @@ public:
   void observe(const std::vector<membership::member>& others, time_point now);
   [[nodiscard]] std::optional<time_point> next_deadline() const noexcept { return deadline_; }
 
+  /// Whether this node must take another incarnation before a chain can be founded: a list could mean another node.
+  [[nodiscard]] bool needs_other_name() const noexcept {
+    return table_.is_ambiguous() && !is_private() && confirmed_.empty() && !chain() && !config_.earlier;
+  }
+  /// Call this only if `needs_other_name`, and before `observe`.
+  void rename(std::uint64_t incarnation);
   /// Others reach the replica of this node at another address from now on.
   void move(const endpoint& at);
   /// The voter of this node has taken part in the founding of the chain with this genesis. So the others must find it.

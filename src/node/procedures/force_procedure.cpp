@@ -70,11 +70,15 @@ void force_procedure::ask_register(node_step& step) {
   constexpr ticket reply{ticket::owner::force};
   const endpoint voter_at = step.published(step.facts.voter_at);
   attempt_->has_asked = true;
+  const std::uint64_t listed_in = step.is_chain_replica() ? here.view.epoch
+                                  : step.has_restarted()  ? here.stored_epoch
+                                                          : 0;
+  inherited_ = {{std::max(here.last_epoch, replication::epoch_of_view(listed_in)), here.last}, step.size()};
   if (takes_any_copy(attempt_->call, step)) {
     replication::view basis = here.view.epoch != 0 ? here.view : first_view_of(step.settings, {});
     // The mark of a restore is no epoch of a view, and lies days ahead.
     const std::uint64_t stored = replication::epoch_of_view(here.stored_epoch);
-    basis.epoch = std::max({basis.epoch, here.last_epoch, stored});
+    basis.epoch = std::max({basis.epoch, here.last_epoch, stored, attempt_->call.above});
     const replication::member survivor{here.self, step.published(step.facts.replica_at)};
     return step.act(action::force_from_copy{reply, {std::move(basis), survivor, here.is_passive, voter_at}});
   }
@@ -93,6 +97,9 @@ force_procedure::progress force_procedure::finish(node_step& step) {
     return progress::none;
   }
   if (!attempt_->replied_at) attempt_->replied_at = step.now;
+  // Records of the lost chain may have arrived while the voters were asked.
+  if (here.last_epoch < reply.view.epoch) inherited_.fork.seq = here.last;
+  inherited_.first_epoch = reply.view.epoch;
   const bool is_adopted = here.view.epoch >= reply.view.epoch && !here.is_passive;
   if (!is_adopted && !step.has_reached(*attempt_->replied_at + adoption_timeout)) return progress::has_register;
   if (!is_adopted || (here.role == replication::role::none && !attempt_->call.needs_no_copy)) {

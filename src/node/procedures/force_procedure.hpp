@@ -13,6 +13,7 @@ struct force_call {
   bool accepts_older_copy = false;
   bool disregards_keys = false;  ///< see `force_options::ignore_other_keys`
   bool needs_no_copy = false;    ///< for `root_recovery`, which restarts the new chain if this replica cannot serve it
+  std::uint64_t above = 0;       ///< the new epochs must also exceed this one, of a chain that is overruled
 };
 
 /// Replaces a chain that has lost the majority of its voters for good. The new chain has the data that this node holds.
@@ -32,6 +33,15 @@ public:
   /// `belongs`: the node belongs to a chain. `is_leaving`: it takes no further calls.
   [[nodiscard]] progress update(node_step& step, bool belongs, bool is_leaving);
 
+  [[nodiscard]] bool is_active() const noexcept { return attempt_ || !calls_.empty(); }
+  /// What the forced chain inherits. Valid after `progress::has_chain`.
+  struct inheritance {
+    replication::version fork{};  ///< see `lineage::fork`
+    std::size_t size = 0;
+    std::uint64_t first_epoch = 0;
+  };
+  [[nodiscard]] const inheritance& inherited() const noexcept { return inherited_; }
+
 private:
   struct attempt {
     force_call call;
@@ -49,6 +59,7 @@ private:
   time_point started_at_;
   std::vector<force_call> calls_;  ///< since the last update
   std::optional<attempt> attempt_;
+  inheritance inherited_;
 };
 
 }  // namespace artillery::detail

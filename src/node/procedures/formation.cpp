@@ -1,6 +1,7 @@
 #include "node/procedures/formation.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <string>
 #include <utility>
 
@@ -13,6 +14,9 @@
 namespace artillery::detail {
 
 namespace {
+
+/// No event reports that the replica has taken another incarnation.
+constexpr duration rename_interval = std::chrono::milliseconds{50};
 
 /// Returns the chain that the node's directory has been part of. No value if there is none, or if nothing was written
 /// in it yet, so that its founding may have to be completed.
@@ -62,8 +66,11 @@ void formation::update(node_step& step) {
   if (bootstrap_.is_private() && !step.facts.is_private)
     bootstrap_.share(step.facts.votes.voted_genesis, shared_expect(step.settings), step.facts.voter_at.port(),
                      step.now);
+  redraw_incarnation(step);
+  if (renamed_from_) return;  // it must confirm no list with the former one
   bootstrap_.observe(step.facts.members, step.now);
   watch_founders(step);
+  if (bootstrap_.needs_other_name()) step.wake_at(step.now + rename_interval);
   if (step.facts.is_private) {
     bootstrap_.belong(step.facts.replica.self.incarnation, step.now);  // as its clients name the chain
   } else if (step.settings.has_replica()) {
@@ -73,6 +80,18 @@ void formation::update(node_step& step) {
     store_genesis(step);
   }
   if (const auto deadline = bootstrap_.next_deadline()) step.wake_at(*deadline);
+}
+
+void formation::redraw_incarnation(node_step& step) {
+  const std::uint64_t incarnation = step.facts.replica.self.incarnation;
+  if (!renamed_from_ && bootstrap_.needs_other_name() && step.facts.replica.view.epoch == 0) {
+    renamed_from_ = incarnation;
+    step.act(action::rename_replica{});
+  }
+  if (!renamed_from_) return;
+  if (renamed_from_ == incarnation) return step.wake_at(step.now + rename_interval);
+  renamed_from_.reset();
+  bootstrap_.rename(incarnation);
 }
 
 /// Other nodes found a chain only if this lone node publishes that it is empty. No event reports its first write. So it

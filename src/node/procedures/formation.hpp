@@ -41,6 +41,7 @@ public:
 
 private:
   void watch_founders(node_step& step);
+  void redraw_incarnation(node_step& step);
   void follow_register(const node_step& step);
   void found(node_step& step);
   void end_founding(std::error_code error, node_step& step);
@@ -51,7 +52,8 @@ private:
   std::uint64_t stored_genesis_;  ///< under the name of this cluster
   bool has_begun_founding_ = false;
   bool publishes_empty_ = false;
-  bool has_reached_ = false;  ///< any chain, in this run
+  std::optional<std::uint64_t> renamed_from_;  ///< set while the replica takes another incarnation
+  bool has_reached_ = false;                   ///< any chain, in this run
   std::optional<std::error_code> founding_result_;
   std::optional<chain_conflict> conflict_;
 };

@@ -2,11 +2,15 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <utility>
 
 #include "base/deadline.hpp"
 #include "node/diagnosis/advice.hpp"
 #include "node/diagnosis/log_copies.hpp"
+#include "node/mutant.hpp"
+#include "node/procedures/tail_request.hpp"
+#include "node/voter_roll.hpp"
 
 namespace artillery::detail {
 
@@ -14,30 +18,60 @@ namespace {
 
 /// Payload of the message that withdraws the request to be dropped.
 constexpr std::string_view stays = "stays";
+/// How long a node waits to be dropped. That does not happen if the others run an older release, or voters are away.
+constexpr duration removal_wait_max = std::chrono::seconds{1};
+/// How long other nodes have to find the chain. One that has just started looks for it first.
+constexpr duration newcomers_wait = std::chrono::seconds{5};
+/// Time for the entries that the leader has accepted. No event reports the end of its term.
+constexpr duration resignation_max = std::chrono::seconds{10};
+constexpr duration resignation_interval = std::chrono::milliseconds{10};
 /// Time for a replica that was dropped to notify the others that it no longer answers reads.
 constexpr duration notice_wait = std::chrono::milliseconds{100};
 /// Maximum time for leaving, once it no longer waits for another copy.
 constexpr duration going_max = std::chrono::seconds{6};
-/// Interval at which a waiting node checks the progress of the others.
-constexpr duration progress_interval = std::chrono::milliseconds{250};
 /// Interval at which the log repeats what the node waits for.
 constexpr duration remark_interval = std::chrono::seconds{10};
-/// Other tickets have the place of the notified node, from 1 on.
+/// The tickets of the survey have the number of a call.
 constexpr ticket of_leaving_cluster{ticket::owner::leave, 0};
 
-bool runs_log(const replication::replica_status& here) noexcept {
-  return here.machine && *here.machine != replication::machine_state::absent;
+/// Returns the nodes that may take a replica soon. A silent one may be about to answer, and older releases do not
+/// report whether they can.
+std::vector<node_id> newcomers_of(const peer_reports& reports, bool is_early, const node_step& step) {
+  const replication::view& chain = step.newest_view();
+  std::vector<node_id> all = step.lives.others();
+  std::erase_if(all, [&](const node_id& who) {
+    const auto found = reports.find(who);
+    const bool says_nothing = found == reports.end() || found->second.is_older();
+    if (!says_nothing) return !(is_early && found->second.can_host && found->second.known.genesis == 0);
+    return !is_early && !lists_node(chain.replicas, who) && !lists_node(chain.learners, who) &&
+           !lists_node(step.facts.replica.candidates, who);
+  });
+  return all;
+}
+
+/// Returns the working voters if votes follow replicas. Otherwise waiting would not keep the majority.
+std::vector<node_id> movable_voters(const peer_reports& reports, const node_step& step) {
+  const replication::view& chain = step.newest_view();
+  const auto is_older = [&](const replication::member& each) {
+    return reports.contains(each.id.node) && reports.at(each.id.node).runs != peer_report::release::current;
+  };
+  std::vector<node_id> voters;
+  if (!step.settings.replace_voters || std::ranges::any_of(chain.replicas, is_older)) return voters;
+  for (const replication::member& each : chain.voters) {
+    if (voter_roll{chain, step.facts, step.lives}.works(each)) voters.push_back(each.id.node);
+  }
+  return voters;
 }
 
 }  // namespace
 
 void leave_procedure::begin(call_id call, std::string reason, const leave_options& how, time_point now) {
-  if (!request_) request_ = request{};
-  request_->calls.push_back(call);
-  if (request_->reason.empty()) request_->reason = std::move(reason);
-  const time_point until = deadline_after(now, how.timeout()).value_or(time_point::max());
-  request_->until = std::max(request_->until, until);
-  request_->is_forced = request_->is_forced || how.force();
+  request& own = request_ ? *request_ : request_.emplace(request{});
+  if (own.calls.empty()) own.since = now;
+  own.calls.push_back(call);
+  if (own.reason.empty()) own.reason = std::move(reason);
+  own.until = std::max(own.until, deadline_after(now, how.timeout()).value_or(time_point::max()));
+  own.is_forced = own.is_forced || how.force();
 }
 
 bool leave_procedure::on_message(const membership::message& said) {
@@ -52,143 +86,150 @@ void leave_procedure::on_replica_removed(time_point now) {
 }
 
 void leave_procedure::on_reply(const node_reply& reply) {
-  const std::uint64_t place = reply.of.number;
-  if (going_ && place == of_leaving_cluster.number) going_->has_left_cluster = true;
-  if (request_ && !reply.error && place != 0 && place <= request_->notified.size())
-    request_->decision.answered_by(request_->notified[static_cast<std::size_t>(place - 1)]);
-}
-
-void leave_procedure::on_census(const node_reply& reply) {
-  if (request_ && !going_ && reply.of.number == request_->calls.front()) request_->census.on_reply(reply);
+  if (going_ && reply.of.number == of_leaving_cluster.number) going_->has_left_cluster = true;
+  if (request_ && !going_ && reply.of.number == request_->calls.front()) request_->survey.on_reply(reply);
 }
 
 void leave_procedure::update(node_step& step) {
-  if (request_ && !going_) request_->is_forced ? go(step) : decide(step);
-  if (!going_) return;
+  if (request_ && !going_) request_->is_forced ? go(*request_, step) : decide(*request_, step);
+  if (!request_ || !going_) return;
   const bool is_done = step.has_reached(going_->replica_until) && going_->has_left_cluster;
   if (!is_done && !step.has_reached(going_->until)) return;
-  complete({}, step);
+  complete(*request_, {}, step);
   step.out.stop = std::error_code{};
 }
 
-departure_facts leave_procedure::facts_of(const node_step& step) const {
-  departure_facts facts;
-  if (step.facts.is_private || !step.settings.has_replica()) return facts;  // no node can take over
-  const replication::replica_status& here = step.facts.replica;
-  const chain_lives& lives = step.lives;
-  facts.has_copy = step.is_chain_replica();
-  const auto remains = [&](const node_id& who) {
-    return !lives.is_own(who) && lives.is_present(who) && !others_leaving_.contains(who);
-  };
-  for (const replication::member& each : here.view.replicas) {
-    const bool is_complete = lives.fate_of(each.id) == replica_fate::here && lives.is_alive(each.id.node);
-    if (is_complete && remains(each.id.node)) facts.replicas.push_back(each.id.node);
+/// Returns no value until the other nodes have been asked. They were asked after this node began to report its leave,
+/// so of two nodes that leave, at least one knows of the other.
+std::optional<release_verdict> leave_procedure::judge(request& own, node_step& step) {
+  const replication::view& chain = step.newest_view();
+  const peer_report here = own_report(step);
+  const bool has_part = step.is_chain_replica() || here.voters != 0 || (here.holds_log && chain.epoch != 0);
+  if (step.facts.is_private || !has_part || mutant(node_mutation::leaves_with_last_copy)) return release_verdict{};
+  const ticket reply{ticket::owner::leave, own.calls.front()};
+  if (auto fresh = own.survey.poll(own.asks_all ? step.lives.others() : nodes_in_view(chain), reply, step))
+    own.reports = std::move(fresh);
+  if (!own.reports) return std::nullopt;
+  peer_reports& reports = *own.reports;
+  reports.insert_or_assign(step.settings.id, here);
+  std::erase_if(reports, [&](const auto& each) { return !step.lives.is_present(each.first); });
+  const bool is_early = !step.has_reached(own.since + newcomers_wait);
+  release_request asked{step.settings.id, step.is_chain_replica() ? step.settings.replicas_min : 1,
+                        movable_voters(reports, step), newcomers_of(reports, is_early, step)};
+  // A drained node takes nothing, and a view may still list the former process of this one.
+  replication::view judged = chain;
+  judged.kept_out.insert(judged.kept_out.end(), step.facts.drained.begin(), step.facts.drained.end());
+  if (!step.is_chain_replica())
+    std::erase_if(judged.replicas, [&](const auto& each) { return step.lives.is_own(each.id.node); });
+  release_verdict verdict = may_release(asked, judged, reports);
+  // An operator may be about to admit a node again that the chain keeps out.
+  if (is_early && verdict.lacks == shortfall::copy && verdict.holders.empty() && verdict.successors.empty()) {
+    std::ranges::copy_if(chain.kept_out, std::back_inserter(verdict.successors), [&](const node_id& who) {
+      return step.lives.is_present(who) && (!reports.contains(who) || reports.at(who).can_host);
+    });
   }
-  const auto& kept_out = here.view.kept_out;
-  for (const std::vector<replication::member>* list : {&here.view.learners, &here.candidates}) {
-    for (const replication::member& each : *list) {
-      const bool is_barred = std::find(kept_out.begin(), kept_out.end(), each.id.node) != kept_out.end();
-      if (!is_barred && remains(each.id.node)) facts.newcomers.push_back(each.id.node);
+  own.asks_all = own.asks_all || !verdict.is_safe();
+  return verdict;
+}
+
+void leave_procedure::decide(request& own, node_step& step) {
+  const auto verdict = judge(own, step);
+  if (!verdict) return;
+  const replication::view& chain = step.newest_view();
+  const bool is_last_copy = verdict->holders.empty() && verdict->lacks != shortfall::vote;
+  const bool is_overdue = step.has_reached(own.until);
+  // Only the last copy is worth an endless wait for a successor that does not join.
+  const bool is_in_vain = step.has_reached(own.since + leave_options::default_timeout) && chain.learners.empty();
+  const bool waits = verdict->is_worth_waiting() && (is_last_copy || !(is_overdue || is_in_vain));
+  if (waits && is_overdue) {
+    keep_place(own, step);
+    step.log(log_level::error, std::string{last_copy_stays_advice} + note_on_root(step.settings));
+    complete(own, errc::last_copy, step);
+    return request_.reset();
+  }
+  if (waits) {
+    report_wait(own, explain_wait_to_leave(*verdict, step), true, step);
+    // A vote moves only from a node without a replica, and the chain should not lack a copy for that.
+    const bool has_surplus = chain.replicas.size() > step.size() && !verdict->holders.empty();
+    if (verdict->lacks != shortfall::vote || (step.is_chain_replica() && !has_surplus)) {
+      keep_place(own, step);
+      std::vector<node_id> ready = verdict->successors;
+      std::erase_if(ready, [&](const node_id& who) {
+        return !own.reports.value().contains(who) || std::ranges::count(chain.kept_out, who) != 0;
+      });
+      return admit_successor(ready, own.admits_at, step);
     }
   }
-  const std::vector<node_id> others = lives.others();
-  facts.has_company = std::any_of(others.begin(), others.end(), remains);
-  return facts;
-}
-
-void leave_procedure::decide(node_step& step) {
-  const departure_facts facts = facts_of(step);
-  const std::vector<node_id> heirs = find_log_heirs(facts, step);
-  // A program may end the logs of all its nodes first.
-  const auto keeps_log = [&](const node_id& who) {
-    return request_->census.keeps_log(who) || (!runs_log(step.facts.replica) && request_->census.has_stopped_log(who));
-  };
-  if (!heirs.empty() && std::ranges::none_of(heirs, keeps_log)) return wait_for_log(heirs, step);
-
-  departure& decision = request_->decision;
-  const bool had_asked = decision.has_asked();
-  const departure::step next = decision.next(facts, step.now);
-  if (next == departure::step::go) {
-    if (facts.has_copy && facts.replicas.empty() && step.facts.replica.last > 0)
+  if (!resign(own, step)) return;
+  const bool needs_drop = step.is_chain_replica() && !verdict->holders.empty();
+  const bool is_withdrawn = (!needs_drop && !waits) || withdraw(own, step);
+  if (!waits && !is_withdrawn) report_wait(own, "waiting until the chain goes on without this node", false, step);
+  if (waits || !is_withdrawn) return;
+  if (is_last_copy && !verdict->is_safe()) {
+    if (verdict->lacks == shortfall::copy && step.is_chain_replica() && step.facts.replica.last > 0)
       step.log(log_level::warning, std::string{last_copy_leaves_notice} + note_on_root(step.settings));
-    if (request_->has_log && heirs.empty()) step.log(log_level::warning, std::string{last_log_leaves_notice});
-    return go(step);
+    if (own_report(step).holds_log) step.log(log_level::warning, std::string{last_log_leaves_notice});
   }
-  if (next == departure::step::ask) ask_to_be_dropped(facts.replicas, step);
-  if (had_asked && !decision.has_asked()) step.act(action::cancel_retire{});  // the others are gone or leave, too
-  if (step.has_reached(request_->until) && facts.replicas.empty()) return abort_leave(step);
-  report_wait(explain_wait_to_leave(facts, step), facts.replicas.empty(), step);
-  step.wake_at(step.now + progress_interval);
-  if (const auto deadline = decision.next_deadline()) step.wake_at(*deadline);
+  go(own, step);
 }
 
-/// If this node may have a copy of the replicated log, returns the nodes that will continue the chain.
-std::vector<node_id> leave_procedure::find_log_heirs(const departure_facts& facts, node_step& step) {
-  // The only copy is not complete during a long call of its machine.
-  const replication::replica_status& own = step.facts.replica;
-  if (!step.facts.is_private && (runs_log(own) || own.has_log_entries)) request_->has_log = true;
-  if (!request_->has_log) return {};
-  std::set<node_id> all{facts.newcomers.begin(), facts.newcomers.end()};
-  for (const replication::member& each : step.newest_view().replicas) all.insert(each.id.node);
-  std::vector<node_id> heirs{all.begin(), all.end()};
-  std::erase_if(heirs, [&](const node_id& who) { return step.lives.is_own(who) || !step.lives.is_present(who); });
-  request_->census.poll(heirs, {ticket::owner::census, request_->calls.front()}, step);
-  std::erase_if(heirs,
-                [&](const node_id& who) { return others_leaving_.contains(who) || request_->census.is_leaving(who); });
-  return heirs;
+/// Returns whether the entries that this node has accepted as the leader have finished.
+bool leave_procedure::resign(request& own, node_step& step) {
+  if (!step.facts.log || !step.settings.has_replica() || mutant(node_mutation::leaves_as_leader)) return true;
+  if (!own.resigned_at) step.act(action::resign{true});
+  own.resigned_at = own.resigned_at.value_or(step.now);
+  if (step.facts.log->leader != step.settings.id || step.now >= *own.resigned_at + resignation_max) return true;
+  step.wake_at(step.now + resignation_interval);
+  return false;
 }
 
-void leave_procedure::wait_for_log(const std::vector<node_id>& heirs, node_step& step) {
-  if (std::exchange(request_->decision, {}).has_asked()) step.act(action::cancel_retire{});
-  if (!request_->census.has_reply()) return;
-  report_wait("waiting until another node has a complete copy of the replicated log: see the status of the log at " +
-                  step.lives.names_of(heirs),
-              true, step);
-  if (step.has_reached(request_->until)) abort_leave(step);
-}
-
-void leave_procedure::ask_to_be_dropped(const std::vector<node_id>& replicas, node_step& step) {
-  step.act(action::retire{});
-  std::vector<node_id>& notified = request_->notified;
-  for (const node_id& each : replicas) {
-    const auto place = static_cast<std::size_t>(std::find(notified.begin(), notified.end(), each) - notified.begin());
-    if (place == notified.size()) notified.push_back(each);
-    const ticket reply{ticket::owner::leave, place + 1};
-    step.act(action::send_message{each, std::string{topic}, {}, departure::removal_wait_max, reply});
+/// Returns whether the others have had their time to drop this node. The message also keeps its vote moving.
+bool leave_procedure::withdraw(request& own, node_step& step) {
+  if (!own.retired_at) step.act(action::retire{});
+  own.retired_at = own.retired_at.value_or(step.now);
+  if (step.has_reached(own.notifies_at)) {
+    own.notifies_at = step.now + removal_wait_max;
+    step.wake_at(own.notifies_at);
+    for (const replication::member& each : step.newest_view().replicas) {
+      if (step.lives.is_own(each.id.node) || !step.lives.is_present(each.id.node)) continue;
+      own.notified.insert(each.id.node);
+      step.act(action::send_message{each.id.node, std::string{topic}, {}, removal_wait_max});
+    }
   }
+  return step.has_reached(*own.retired_at + removal_wait_max);
 }
 
-void leave_procedure::report_wait(std::string text, bool is_logged, node_step& step) {
-  const bool is_news = request_->remark.empty() || step.now >= request_->logged_at + remark_interval;
-  request_->remark = std::move(text);
-  if (!is_news || !is_logged) return;
-  request_->logged_at = step.now;
-  step.log(log_level::warning, "leaving: " + request_->remark + note_on_root(step.settings));
-}
-
-/// No other node has the data, and the timeout has passed.
-void leave_procedure::abort_leave(node_step& step) {
-  for (const node_id& each : request_->notified)
+/// Undoes `resign` and `withdraw`: the others are gone, or leave, too.
+void leave_procedure::keep_place(request& own, node_step& step) {
+  if (std::exchange(own.resigned_at, std::nullopt)) step.act(action::resign{false});
+  if (std::exchange(own.retired_at, std::nullopt)) step.act(action::cancel_retire{});
+  own.notifies_at = {};
+  for (const node_id& each : std::exchange(own.notified, {}))
     step.act(action::send_message{each, std::string{topic}, bytes{stays}, membership::send_options{}.timeout});
-  step.log(log_level::error, std::string{last_copy_stays_advice} + note_on_root(step.settings));
-  complete(errc::last_copy, step);
-  request_.reset();
+}
+
+void leave_procedure::report_wait(request& own, std::string text, bool is_logged, node_step& step) {
+  own.remark = std::move(text);
+  // Nodes outside the view have not been asked in the first moment.
+  if (!is_logged || step.now < own.since + removal_wait_max / 2 || step.now < own.logged_at + remark_interval) return;
+  own.logged_at = step.now;
+  step.log(log_level::warning, "leaving: " + own.remark + note_on_root(step.settings));
 }
 
 /// Leaves now, without waiting for others to have the data. The others drop the replica when they learn that the node
 /// leaves. A retired replica then notifies the tail, which need not wait for its lease to end.
-void leave_procedure::go(node_step& step) {
+void leave_procedure::go(request& own, node_step& step) {
   const bool is_listed = step.is_chain_replica() && step.facts.replica.view.replicas.size() > 1;
   going_ = going{step.now + going_max, step.now};
-  if (is_listed || request_->decision.has_asked()) {
+  if (is_listed || own.retired_at) {
     step.act(action::retire{});
-    going_->replica_until += is_listed ? departure::removal_wait_max : notice_wait;
+    going_->replica_until += is_listed ? removal_wait_max : notice_wait;
   }
-  step.act(action::leave_cluster{of_leaving_cluster, request_->reason});
+  step.act(action::leave_cluster{of_leaving_cluster, own.reason});
 }
 
-void leave_procedure::complete(std::error_code error, node_step& step) {
-  for (const call_id each : std::exchange(request_->calls, {})) step.out.results.push_back({each, error});
+void leave_procedure::complete(request& own, std::error_code error, node_step& step) {
+  for (const call_id each : std::exchange(own.calls, {})) step.out.results.push_back({each, error});
 }
 
 }  // namespace artillery::detail

@@ -1,11 +1,12 @@
 #pragma once
 
+#include <chrono>
 #include <optional>
 #include <string>
 
 #include "base/random.hpp"
 #include "node/node_step.hpp"
-#include "node/procedures/resized_chain_check.hpp"
+#include "node/procedures/peer_survey.hpp"
 
 namespace artillery::detail {
 
@@ -15,22 +16,26 @@ namespace artillery::detail {
 /// memory at each start, above the epochs of its log. It stores the vote before other nodes learn of the register.
 class private_register {
 public:
-  private_register(random draws, time_point now) noexcept : random_{draws}, started_at_{now}, check_{now} {}
+  private_register(random draws, time_point now) noexcept : random_{draws}, started_at_{now} {}
 
   /// `has_other_chain`: a member belongs to a shared chain. Returns true once if `expect` asks for a resize.
   [[nodiscard]] bool update(node_step& step, bool has_other_chain);
   void on_reply(const node_reply& reply);
-  /// See `resized_chain_check`.
-  [[nodiscard]] const std::optional<chain_conflict>& conflict() const noexcept { return check_.conflict(); }
+  /// Set if a shared chain supersedes the private one, which then serves nothing until the node restarts.
+  [[nodiscard]] const std::optional<chain_conflict>& conflict() const noexcept { return conflict_; }
 
 private:
   void advise_on_expect(node_step& step);
+  /// Returns whether the node may begin its private chain now.
+  [[nodiscard]] bool check_shared_chains(node_step& step);
   void found(node_step& step);
   void share(node_step& step);
 
   random random_;
   time_point started_at_;
-  resized_chain_check check_;
+  peer_survey survey_{{.interval = std::chrono::seconds{1}}};
+  bool has_surveyed_ = false;
+  std::optional<chain_conflict> conflict_;
   bool has_advised_ = false;
   bool is_founded_ = false;
   bool grows_ = false;

@@ -7,6 +7,8 @@
 
 #include "base/deadline.hpp"
 #include "node/diagnosis/log_copies.hpp"
+#include "node/life_cycle/copy_policy.hpp"
+#include "node/mutant.hpp"
 #include "node/procedures/tail_request.hpp"
 #include "node/voter_roll.hpp"
 
@@ -16,6 +18,7 @@ namespace {
 
 /// The replica here asks for the newest view when its lease is not renewed, which takes less than a lease.
 constexpr duration adoption_max = std::chrono::seconds{5};
+constexpr duration readmission_max = std::chrono::seconds{3};
 constexpr duration replace_retry_interval = std::chrono::milliseconds{250};
 
 }  // namespace
@@ -27,21 +30,35 @@ void replace_procedure::begin(const replace_call& call, time_point now) {
 void replace_procedure::on_reply(const node_reply& reply) {
   for (replacement& each : replacements_) {
     if (each.call.call != reply.of.number) continue;
+    if (reply.of.asks != ticket::question::none) return each.survey.on_reply(reply);
     each.reply = reply.error;
     each.epoch = reply.view.epoch;
   }
 }
 
-void replace_procedure::on_census(const node_reply& reply) {
-  for (replacement& each : replacements_) {
-    if (each.call.call == reply.of.number) each.census.on_reply(reply);
-  }
-}
-
 void replace_procedure::update(node_step& step, bool is_serving) {
   for (const membership::message& each : std::exchange(requests_, {})) serve_tail_request(each, step);
-  for (replacement& each : replacements_) advance(each, step, is_serving);
+  note_heirs(step);
+  for (replacement& each : replacements_) {
+    // The vote may have followed the replica to another spare than the one that the operator names.
+    const auto heir = heirs_.find(each.call.gone);
+    const bool is_taken = heir != heirs_.end() && !lists_node(voters_, each.call.by) && each.call.gone != each.call.by;
+    if (is_taken && each.reached == stage::prepare) each.call.gone = heir->second;
+    advance(each, step, is_serving);
+  }
   std::erase_if(replacements_, [](const replacement& each) { return each.reached == stage::done; });
+}
+
+void replace_procedure::note_heirs(const node_step& step) {
+  const std::vector<replication::member>& now = step.newest_view().voters;
+  if (now == voters_) return;
+  const std::vector<replication::member> before = std::exchange(voters_, now);
+  auto heir = now.begin();
+  for (const replication::member& each : before) {
+    heir = std::find_if(heir, now.end(), [&](const auto& one) { return !lists_node(before, one.id.node); });
+    if (heir != now.end() && !lists_node(now, each.id.node)) heirs_[each.id.node] = (heir++)->id.node;
+  }
+  std::erase_if(heirs_, [&](const auto& each) { return lists_node(now, each.first) || !lists_node(now, each.second); });
 }
 
 void replace_procedure::advance(replacement& one, node_step& step, bool is_serving) {
@@ -62,6 +79,7 @@ void replace_procedure::advance(replacement& one, node_step& step, bool is_servi
     one.retry_at = step.now;
   }
   if (one.reached == stage::remove_replica) remove_replica(one, step);
+  if (one.reached == stage::readmit) readmit(one, step);
   if (one.reached != stage::done) step.wake_at(step.now + replace_retry_interval);
 }
 
@@ -90,8 +108,8 @@ void replace_procedure::prepare(replacement& one, node_step& step) {
     const bool is_admitted = lists_node(chain.learners, by);
     if (step.has_reached(one.until)) return end(one, is_admitted ? errc::timed_out : errc::unknown_member, step);
     if (!is_admitted && is_attempt_due(one, step)) request_change(replication::view_change::add(by), step);
-  } else if (may_lose_log(one, step)) {
-    if (!one.census.has_reply() || !step.has_reached(one.until)) return;
+  } else if (may_lose_copy(one, step)) {
+    if (!one.reports || !step.has_reached(one.until)) return;
     step.log(log_level::error, std::string{last_log_stays_advice});
     end(one, errc::last_copy, step);
   } else if (!gets_vote) {
@@ -103,21 +121,18 @@ void replace_procedure::prepare(replacement& one, node_step& step) {
   }
 }
 
-/// Whether the node that is replaced still runs, and may have the only copy of the replicated log.
-bool replace_procedure::may_lose_log(replacement& one, node_step& step) {
+/// Whether the node that is replaced still runs, and may have the only complete copy of a replicated log.
+bool replace_procedure::may_lose_copy(replacement& one, node_step& step) {
   const node_id& gone = one.call.gone;
-  const auto& own = step.facts.replica.machine;
-  if ((!own && !step.facts.replica.has_log_entries) || gone == one.call.by || !step.lives.is_present(gone))
-    return false;
-  const bool has_none = own == replication::machine_state::absent && !step.facts.replica.has_log_entries;
-  if (step.lives.is_own(gone) ? has_none : !is_incomplete(own)) return false;
-  std::vector<node_id> asked = step.lives.others();
-  std::erase_if(asked, [&](const node_id& who) {
-    return who != gone && who != one.call.by && !lists_node(step.newest_view().replicas, who);
-  });
-  one.census.poll(asked, {ticket::owner::census, one.call.call}, step);
-  const auto keeps_log = [&](const node_id& who) { return who != gone && one.census.keeps_log(who); };
-  return !one.census.lacks_log(gone) && std::ranges::none_of(asked, keeps_log);
+  const bool has_log = step.facts.replica.machine || step.facts.replica.has_log_entries;
+  if (!has_log || gone == one.call.by || !step.lives.is_present(gone)) return false;
+  std::vector<node_id> asked = nodes_in_view(step.newest_view());
+  asked.push_back(gone);
+  if (auto fresh = one.survey.poll(asked, {ticket::owner::replace, one.call.call}, step))
+    one.reports = std::move(fresh);
+  if (!one.reports) return true;
+  one.reports->try_emplace(gone, peer_report{.known = {step.genesis}, .holds_log = true});
+  return one.reports->at(gone).holds_log && may_release({gone}, step.newest_view(), *one.reports).holders.empty();
 }
 
 void replace_procedure::replace_vote(replacement& one, const replication::member& by, node_step& step) {
@@ -128,12 +143,29 @@ void replace_procedure::replace_vote(replacement& one, const replication::member
   step.act(action::change_voter{{ticket::owner::replace, one.call.call}, std::move(what)});
 }
 
-/// The chain does not admit the removed node again, unless an operator adds it.
+/// Any replica can remove a node, even one that does not answer. But that keeps it out, so `readmit` follows.
 void replace_procedure::remove_replica(replacement& one, node_step& step) {
-  if (!one.had_replica || std::ranges::count(step.newest_view().kept_out, one.call.gone) != 0)
-    return end(one, {}, step);
-  if (step.has_reached(one.until)) return end(one, errc::timed_out, step);
-  if (is_attempt_due(one, step)) request_change(replication::view_change::remove(one.call.gone), step);
+  const replication::view& chain = step.newest_view();
+  const node_id& gone = one.call.gone;
+  const bool is_listed = lists_node(chain.replicas, gone) || lists_node(chain.learners, gone);
+  if (!one.had_replica || (!is_listed && !one.is_removed)) return end(one, {}, step);
+  if (std::ranges::count(chain.kept_out, gone) != 0) {
+    one.reached = stage::readmit;
+    one.until = step.now + readmission_max;
+    one.retry_at = step.now;
+    return;
+  }
+  if (step.has_reached(one.until)) return end(one, is_listed ? errc::timed_out : std::error_code{}, step);
+  if (!is_attempt_due(one, step)) return;
+  one.is_removed = true;
+  request_change(replication::view_change::remove(gone), step);
+}
+
+/// A tail of release 0.4 ignores the request. The node then stays out, as in that release, and the status says so.
+void replace_procedure::readmit(replacement& one, node_step& step) {
+  const bool is_spare = std::ranges::count(step.newest_view().kept_out, one.call.gone) == 0;
+  if (is_spare || step.has_reached(one.until) || mutant(node_mutation::bars_replaced_node)) return end(one, {}, step);
+  if (is_attempt_due(one, step)) request_change(replication::view_change::readmit(one.call.gone), step);
 }
 
 bool replace_procedure::is_attempt_due(replacement& one, node_step& step) {

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "node/mutant.hpp"
+#include "node/life_cycle/copy_policy.hpp"
 #include "node/procedures/tail_request.hpp"
 
 namespace artillery::detail {
@@ -19,16 +19,6 @@ bool is_at_tail(const node_step& step) {
   return step.lives.is_own(step.newest_view().replicas.back().id.node);
 }
 
-/// Whether one zone has all replicas, although the votes would survive its failure. Restarts can lead there, since the
-/// chain admits any spare node.
-bool is_stranded(const voter_roll& roll, const node_step& step) {
-  const replication::view& chain = step.newest_view();
-  const std::string_view zone = roll.zone_of(chain.replicas.front().id.node);
-  return step.settings.replace_voters && !mutant(node_mutation::voters_ignore_zones) && !zone.empty() &&
-         chain.replicas.size() >= step.size() && roll.count_in(zone, chain.replicas) == chain.replicas.size() &&
-         2 * roll.count_in(zone, chain.voters) < chain.voters.size();
-}
-
 /// Returns the members whose admission would let a vote or a replica move. Those in emptier zones come first.
 std::vector<node_id> useful_spares(const std::vector<outgoing_voter>& outgoing, const voter_roll& roll,
                                    const node_step& step) {
@@ -36,14 +26,14 @@ std::vector<node_id> useful_spares(const std::vector<outgoing_voter>& outgoing, 
   const bool has_drained =
       chain.replicas.size() == step.size() &&
       std::ranges::any_of(chain.replicas, [&](const auto& each) { return roll.is_drained(each.id.node); });
-  const bool needs_zone = is_stranded(roll, step);
-  if (outgoing.empty() && !has_drained && !needs_zone) return {};
+  if (outgoing.empty() && !has_drained) return {};
   std::vector<node_id> spares = step.lives.others();
   std::erase_if(spares, [&](const node_id& who) {
     if (lists_node(chain.replicas, who) || roll.is_dismissed(who) || !step.lives.is_alive(who)) return true;
     if (has_drained) return false;
-    if (lists_node(chain.voters, who)) return !needs_zone || roll.count_in(roll.zone_of(who), chain.replicas) != 0;
     return std::ranges::none_of(outgoing, [&](const outgoing_voter& each) {
+      if (each.why == outgoing_voter::ground::guards_zone) return each.node == who;
+      if (each.why == outgoing_voter::ground::no_replica || lists_node(chain.voters, who)) return false;
       return each.why != outgoing_voter::ground::zone || roll.spreads(each.node, who);
     });
   });
@@ -52,23 +42,6 @@ std::vector<node_id> useful_spares(const std::vector<outgoing_voter>& outgoing, 
   std::ranges::sort(spares, {},
                     [&](const node_id& who) { return std::pair{roll.count_in(roll.zone_of(who), staying), who}; });
   return spares;
-}
-
-/// Whether `size` other replicas are healthy and complete, and the chain stays on disk without this one.
-bool can_spare_own_copy(const size_answers& answers, const node_step& step) {
-  const replication::replica_status& here = step.facts.replica;
-  std::size_t copies = 0;
-  bool stays_durable = !step.settings.stores_objects;
-  for (const replication::member& each : here.view.replicas) {
-    const auto found = answers.find(each.id.node);
-    if (found == answers.end() || step.lives.is_own(each.id.node)) continue;
-    const size_answer& other = found->second;
-    const bool is_healthy = other.is_older || (other.epoch == here.view.epoch && other.can_host && other.is_sound);
-    if (!is_healthy || ((here.machine || here.has_log_entries) && !other.has_log)) continue;
-    ++copies;
-    stays_durable = stays_durable || other.is_durable;
-  }
-  return copies >= step.size() && stays_durable && here.view.storage != replication::storage_mode::syncing;
 }
 
 }  // namespace
@@ -92,18 +65,17 @@ void replica_mover::update(const std::vector<outgoing_voter>& outgoing, bool is_
   if (are_all_known && has_room && (is_at_tail(step) || needs_successor)) admit(outgoing, roll, step);
 }
 
-/// A replica that an operator has added stays, unless it gives up a vote, or stood in for a voter that was replaced.
+/// A replica that an operator has added stays, unless it gives up a vote, or has stood in for a voter.
 void replica_mover::note_own_place(const voter_roll& roll, const node_step& step) {
   const replication::view& chain = step.newest_view();
   const node_id& own = step.settings.id;
-  const bool is_displaced = std::ranges::any_of(std::exchange(voters_, chain.voters), [&](const auto& former) {
-    const node_id& who = former.id.node;
-    return !lists_node(chain.voters, who) && (who == own || !lists_node(chain.replicas, who));
-  });
+  const auto lacks_replica = [&](const replication::member& each) { return !lists_node(chain.replicas, each.id.node); };
+  const bool had_vote = std::exchange(has_voted_, lists_node(chain.voters, own));
+  const std::ptrdiff_t bare_voters = std::ranges::count_if(chain.voters, lacks_replica);
+  const bool is_displaced = std::exchange(bare_voters_, bare_voters) > bare_voters || had_vote;
   const bool has_surplus = chain.replicas.size() + chain.learners.size() > step.size();
-  const bool is_unwanted = roll.is_drained(own) || is_stranded(roll, step);
   const bool may_yield = step.is_chain_replica() && !lists_node(chain.voters, own) && !step.is_shrinking();
-  yields_ = may_yield && (is_unwanted || (has_surplus && (yields_ || is_displaced)));
+  yields_ = may_yield && (roll.is_drained(own) || (has_surplus && (yields_ || is_displaced)));
 }
 
 /// No event reports that a node asks to join, so the tail keeps looking while a useful member is present.
@@ -124,7 +96,7 @@ void replica_mover::admit(const std::vector<outgoing_voter>& outgoing, const vot
   const auto chosen = std::ranges::find_if(spares, [&](const node_id& who) {
     const auto found = answers->find(who);
     if (found == answers->end()) return false;
-    const size_answer& spare = found->second;
+    const peer_report& spare = found->second;
     const bool may_join = is_at_tail(step) || spare.known.genesis == step.genesis;
     return may_join && spare.can_host && spare.is_sound && (spare.is_durable || !needs_disk);
   });
@@ -138,7 +110,8 @@ void replica_mover::withdraw(node_step& step) {
   step.pending.push_back(step.lives.name_of(step.settings.id) + " keeps its replica until the others are complete");
   if (!step.has_reached(withdraws_at_)) return;
   const auto answers = replicas_.poll(nodes_in_view(chain), {ticket::owner::voters, of_replicas}, step);
-  if (!answers || !can_spare_own_copy(*answers, step)) return;
+  if (!answers || chain.storage == replication::storage_mode::syncing) return;
+  if (!may_release({step.settings.id, step.size()}, chain, *answers).is_safe()) return;
   withdraws_at_ = step.now + move_interval;
   step.wake_at(withdraws_at_);
   step.log(log_level::info, "another node has taken the place of this one, which becomes a spare");

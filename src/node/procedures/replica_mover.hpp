@@ -1,9 +1,10 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <vector>
 
-#include "node/procedures/size_census.hpp"
+#include "node/procedures/peer_survey.hpp"
 #include "node/procedures/voter_plan.hpp"
 
 namespace artillery::detail {
@@ -24,12 +25,13 @@ private:
   void admit(const std::vector<outgoing_voter>& outgoing, const voter_roll& roll, node_step& step);
   void withdraw(node_step& step);
 
-  std::vector<replication::member> voters_;  ///< at the last update
-  bool yields_ = false;                      ///< this replica withdraws if the chain has more than its size
+  bool has_voted_ = false;          ///< at the last update
+  std::ptrdiff_t bare_voters_ = 0;  ///< without a replica, at the last update
+  bool yields_ = false;             ///< this replica withdraws if the chain has more than its size
   time_point admits_at_{};
   time_point withdraws_at_{};
-  size_census spares_;
-  size_census replicas_;
+  peer_survey spares_;
+  peer_survey replicas_;
 };
 
 }  // namespace artillery::detail

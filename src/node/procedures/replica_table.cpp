@@ -77,10 +77,7 @@ void replica_table::drop_ambiguous_runs() {
     const auto [first, last] = std::equal_range(seen.begin(), seen.end(), one.incarnation());
     return last - first > 1;
   };
-  ambiguous_.clear();
-  for (const node_run& one : runs_) {
-    if (one.present && is_ambiguous(one)) ambiguous_.push_back(name_with_id(one.name, one.who.id.node));
-  }
+  is_ambiguous_ = self_.expect != 0 && is_ambiguous(self_);
   std::erase_if(runs_, [&](const node_run& one) { return is_ambiguous(one) && one.who.id != self_.who.id; });
   malformed_ += before - runs_.size();
 }
@@ -176,8 +173,7 @@ std::string replica_table::other_expectations() const {
   if (text.empty()) return text;
   const bool has_lone = std::ranges::any_of(runs_, [](const node_run& one) { return one.present && !one.is_shared(); });
   return text + ": give all nodes of the chain the same `expect`" + (differ_in_leases ? " and `leases`" : "") +
-         (has_lone ? ", or run `artillery chain resize " + std::to_string(self_.expect) + "` at a node that expects 1"
-                   : "");
+         (has_lone ? ", or run `artillery resize " + std::to_string(self_.expect) + "` at a node that expects 1" : "");
 }
 
 std::string replica_table::names_of(const std::vector<node_id>& all) const {

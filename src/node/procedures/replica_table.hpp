@@ -72,8 +72,8 @@ public:
   }
 
   [[nodiscard]] std::string names_of(const std::vector<node_id>& all) const;
-  /// Names of the present nodes that share an incarnation.
-  [[nodiscard]] const std::vector<std::string>& ambiguous() const noexcept { return ambiguous_; }
+  /// Whether another node has drawn the incarnation of this one.
+  [[nodiscard]] bool is_ambiguous() const noexcept { return is_ambiguous_; }
   [[nodiscard]] std::size_t malformed() const noexcept { return malformed_; }
 
 private:
@@ -82,7 +82,7 @@ private:
 
   node_run self_;
   std::vector<node_run> runs_;
-  std::vector<std::string> ambiguous_;
+  bool is_ambiguous_ = false;
   std::size_t malformed_ = 0;
 };
 

@@ -12,7 +12,7 @@ namespace artillery::detail {
 namespace {
 
 /// Returns the replicas, the spares, and the nodes that wait for a chain.
-std::vector<node_id> nodes_for_resize(const size_answers& answers, const node_step& step) {
+std::vector<node_id> nodes_for_resize(const peer_reports& answers, const node_step& step) {
   std::vector<node_id> all;
   for (const auto& [who, answer] : answers) {
     const bool is_barred =
@@ -23,7 +23,7 @@ std::vector<node_id> nodes_for_resize(const size_answers& answers, const node_st
   return all;
 }
 
-std::string explain_too_few_nodes(std::size_t size, const std::vector<node_id>& available, const size_answers& answers,
+std::string explain_too_few_nodes(std::size_t size, const std::vector<node_id>& available, const peer_reports& answers,
                                   const node_step& step) {
   std::string text =
       "a size of " + std::to_string(size) + " needs as many nodes, but only " + std::to_string(available.size()) +
@@ -31,10 +31,10 @@ std::string explain_too_few_nodes(std::size_t size, const std::vector<node_id>& 
       " available. Start more nodes with empty directories and `expect` 2 or more (artillery agent --expect)";
   std::size_t named = 0;
   for (const auto& [who, answer] : answers) {
-    if (std::ranges::count(available, who) != 0 || (!answer.can_host && !answer.is_older)) continue;
+    if (std::ranges::count(available, who) != 0 || (!answer.can_host && !answer.is_older())) continue;
     if (++named > node_config::expect_max) break;
     text += ". " + step.lives.name_of(who);
-    if (answer.is_older) {
+    if (answer.is_older()) {
       text += " runs an older release";
     } else {
       text += answer.known.genesis == step.genesis ? " was removed or drained"
@@ -44,11 +44,11 @@ std::string explain_too_few_nodes(std::size_t size, const std::vector<node_id>& 
   return text;
 }
 
-resize_verdict check_nodes_of_chain(std::size_t size, const size_answers& answers, const node_step& step) {
+resize_verdict check_nodes_of_chain(std::size_t size, const peer_reports& answers, const node_step& step) {
   for (const node_id& who : nodes_in_view(step.newest_view())) {
     const auto found = answers.find(who);
     if (found == answers.end()) continue;
-    if (found->second.is_older)
+    if (found->second.is_older())
       return {errc::unsupported_version,
               step.lives.name_of(who) +
                   " runs an older release, which cannot resize: upgrade all nodes of the chain first"};
@@ -62,7 +62,7 @@ resize_verdict check_nodes_of_chain(std::size_t size, const size_answers& answer
 }
 
 resize_verdict check_kept_nodes(const replication::chain_size& next, const std::vector<node_id>& available,
-                                const size_answers& answers, const node_step& step) {
+                                const peer_reports& answers, const node_step& step) {
   if (next.keep.size() > next.replicas)
     return {errc::invalid_argument, "cannot keep " + std::to_string(next.keep.size()) + " nodes with a size of " +
                                         std::to_string(next.replicas) + ": name fewer nodes"};
@@ -79,10 +79,10 @@ resize_verdict check_kept_nodes(const replication::chain_size& next, const std::
 }
 
 /// Whether the node that was asked stays by default.
-bool keeps_asked_node(std::size_t size, const size_answer& own, const node_step& step) {
+bool keeps_asked_node(std::size_t size, const peer_report& own, const node_step& step) {
   const replication::view& chain = step.newest_view();
   return step.is_chain_replica() && size < chain.replicas.size() + chain.learners.size() && own.is_sound &&
-         (own.has_log || !step.facts.replica.machine) &&
+         (own.has_log() || !step.facts.replica.machine) &&
          (own.is_durable || chain.storage == replication::storage_mode::memory);
 }
 
@@ -107,7 +107,7 @@ resize_call resize_of_root(call_id call, std::size_t copies, resize_options how)
   return {call, root != 0 ? root : copies, std::move(how), root == 0 && copies == 2 ? 3U : 0U};
 }
 
-resize_verdict judge_resize(const resize_call& call, const size_answers& answers, const node_step& step) {
+resize_verdict judge_resize(const resize_call& call, const peer_reports& answers, const node_step& step) {
   const replication::chain_size& present = step.known_size;
   const replication::view& chain = step.newest_view();
   const std::vector<node_id> available = nodes_for_resize(answers, step);

@@ -4,7 +4,7 @@
 #include <string>
 #include <system_error>
 
-#include "node/procedures/size_census.hpp"
+#include "node/procedures/peer_survey.hpp"
 
 namespace artillery::detail {
 
@@ -28,6 +28,6 @@ struct resize_verdict {
 /// Returns the call for the root of many chains that get this number of copies.
 [[nodiscard]] resize_call resize_of_root(call_id call, std::size_t copies, resize_options how);
 /// Checks a call against the answers of all nodes. `next` is the present size if the call changes nothing.
-[[nodiscard]] resize_verdict judge_resize(const resize_call& call, const size_answers& answers, const node_step& step);
+[[nodiscard]] resize_verdict judge_resize(const resize_call& call, const peer_reports& answers, const node_step& step);
 
 }  // namespace artillery::detail

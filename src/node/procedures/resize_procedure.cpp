@@ -19,21 +19,24 @@ constexpr duration size_write_max = std::chrono::minutes{1};
 constexpr std::size_t resize_rounds_max = 3;
 
 /// Returns what the head or this node still waits for.
-std::string explain_unsettled(const size_answers& answers, const node_step& step) {
+std::string explain_unsettled(const peer_reports& answers, const node_step& step) {
   std::string text = describe_pending(step);
   const replication::view& chain = step.newest_view();
   const auto head = answers.find(chain.replicas.front().id.node);
   if (head != answers.end() && !head->second.pending.empty()) text = head->second.pending;
-  if (text.empty()) return explain_unconfirmed(answers, step);
+  if (text.empty()) {
+    text = explain_unconfirmed(answers, step);
+    return text.empty() ? explain_incomplete(answers, step) : text;
+  }
   for (const auto& [who, answer] : answers) {
-    if (answer.is_older && step.is_resized() && lists_node(chain.replicas, who))
+    if (answer.is_older() && step.is_resized() && lists_node(chain.replicas, who))
       text += "; " + step.lives.name_of(who) + " runs an older release, which ignores the size: upgrade it";
   }
   return text;
 }
 
 /// Names a voter that does not answer. Membership reports its failure only later.
-std::string explain_missing_vote(const size_answers& answers, const node_step& step) {
+std::string explain_missing_vote(const peer_reports& answers, const node_step& step) {
   for (const replication::member& each : step.newest_view().voters) {
     if (!answers.contains(each.id.node)) return describe_failed_voter(each, step.settings, step.lives);
   }
@@ -65,7 +68,7 @@ void resize_procedure::on_reply(const node_reply& reply) {
     if (reply.of.to == ticket::owner::size_write) {
       each.written = reply.error;
     } else {
-      each.census.on_reply(reply);
+      each.survey.on_reply(reply);
     }
   }
 }
@@ -106,7 +109,7 @@ void resize_procedure::advance(open_call& one, node_step& step, bool is_serving)
 /// Spare nodes publish no tags, so it asks all members.
 void resize_procedure::check(open_call& one, node_step& step) {
   const std::vector<node_id> others = step.lives.others();
-  const auto answers = one.census.poll(others, {ticket::owner::resize, one.asked.call}, step);
+  const auto answers = one.survey.poll(others, {ticket::owner::resize, one.asked.call}, step);
   if (!answers) return;
   if (const std::string text = explain_unconfirmed(*answers, step); !text.empty()) {
     one.result.reason = "the size is unchanged: the time ran out while " + text + ". See the status, and retry";
@@ -142,7 +145,7 @@ void resize_procedure::end_write(open_call& one, std::error_code error, node_ste
 
 void resize_procedure::confirm(open_call& one, node_step& step) {
   const auto answers =
-      one.census.poll(nodes_in_view(step.newest_view()), {ticket::owner::resize, one.asked.call}, step);
+      one.survey.poll(nodes_in_view(step.newest_view()), {ticket::owner::resize, one.asked.call}, step);
   if (!answers || !explain_unconfirmed(*answers, step).empty()) return;
   if (step.size() == one.asked.size) return end(one, {}, {}, step);
   end(one, errc::busy,
@@ -156,7 +159,7 @@ void resize_procedure::wait(open_call& one, node_step& step) {
     return end(one, errc::busy, "a later resize to " + std::to_string(step.size()) + " has replaced this one", step);
   if (mutant(node_mutation::settles_unasked) && describe_pending(step).empty()) return end(one, {}, {}, step);
   const auto answers =
-      one.census.poll(nodes_in_view(step.newest_view()), {ticket::owner::resize, one.asked.call}, step);
+      one.survey.poll(nodes_in_view(step.newest_view()), {ticket::owner::resize, one.asked.call}, step);
   if (!answers || step.known_size.serial < one.next.serial) return;
   one.result.reason = explain_unsettled(*answers, step);
   if (one.result.reason.empty()) one.result.reason = explain_missing_vote(*answers, step);

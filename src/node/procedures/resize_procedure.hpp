@@ -33,7 +33,7 @@ private:
     resize_call asked;
     stage reached;
     std::optional<time_point> until{};
-    size_census census{};
+    peer_survey survey{};
     std::size_t rounds = 0;
     replication::chain_size next{};
     std::optional<std::error_code> written{};

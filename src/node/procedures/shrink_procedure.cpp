@@ -41,13 +41,13 @@ void shrink_procedure::update(node_step& step) {
   if (request == terms) withdraw_as_surplus(step);
   if (here.view.replicas.front().id != here.self || here.view.replicas.size() < step.size()) return;
   if (attempt_.terms != terms) attempt_ = {terms, step.now};
-  if (const auto answers = census_.poll(nodes_in_view(here.view), {ticket::owner::shrink}, step))
+  if (const auto answers = survey_.poll(nodes_in_view(here.view), {ticket::owner::shrink}, step))
     decide(*answers, step);
   if (!attempt_.obstacle.empty()) step.pending.push_back(attempt_.obstacle);
   if (step.now < attempt_.confirmed_until) step.confirmed_staying = attempt_.staying;
 }
 
-void shrink_procedure::decide(const size_answers& answers, node_step& step) {
+void shrink_procedure::decide(const peer_reports& answers, node_step& step) {
   attempt_.staying.clear();
   attempt_.obstacle = find_obstacle(answers, step);
   if (!attempt_.obstacle.empty()) return;
@@ -62,7 +62,7 @@ void shrink_procedure::decide(const size_answers& answers, node_step& step) {
   chain.replicas.size() > staying.size() ? drop_surplus(answers, step) : finish(step);
 }
 
-std::string shrink_procedure::find_obstacle(const size_answers& answers, const node_step& step) const {
+std::string shrink_procedure::find_obstacle(const peer_reports& answers, const node_step& step) const {
   const replication::view& chain = step.facts.replica.view;
   if (std::string text = explain_unconfirmed(answers, step); !text.empty()) return text;
   // If the chain began again with an older copy, only its voters may know of a later size.
@@ -78,14 +78,14 @@ std::string shrink_procedure::find_obstacle(const size_answers& answers, const n
 }
 
 /// The head goes last, so writers change their head at most once.
-void shrink_procedure::drop_surplus(const size_answers& answers, node_step& step) const {
+void shrink_procedure::drop_surplus(const peer_reports& answers, node_step& step) const {
   node_id surplus;
   for (const replication::member& each : step.facts.replica.view.replicas) {
     if (std::ranges::count(attempt_.staying, each.id.node) == 0) surplus = each.id.node;
   }
   if (step.lives.is_own(surplus)) return withdraw_as_surplus(step);
   // An older release that has joined since the resize ignores the request.
-  if (answers.at(surplus).is_older) return step.act(action::hint{surplus, replication::peer_hint::left});
+  if (answers.at(surplus).is_older()) return step.act(action::hint{surplus, replication::peer_hint::left});
   step.act(action::send_message{surplus, std::string{topic}, bytes{attempt_.terms}, shrink_step_timeout});
 }
 

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "node/procedures/size_census.hpp"
+#include "node/procedures/peer_survey.hpp"
 
 namespace artillery::detail {
 
@@ -18,7 +18,7 @@ public:
   static constexpr std::string_view topic = "artillery.surplus";
 
   void on_message(const membership::message& said) { request_ = said.payload.text(); }
-  void on_reply(const node_reply& reply) { census_.on_reply(reply); }
+  void on_reply(const node_reply& reply) { survey_.on_reply(reply); }
   /// Sets `node_step::staying`.
   void update(node_step& step);
 
@@ -32,12 +32,12 @@ private:
     time_point confirmed_until{};
   };
 
-  void decide(const size_answers& answers, node_step& step);
-  [[nodiscard]] std::string find_obstacle(const size_answers& answers, const node_step& step) const;
-  void drop_surplus(const size_answers& answers, node_step& step) const;
+  void decide(const peer_reports& answers, node_step& step);
+  [[nodiscard]] std::string find_obstacle(const peer_reports& answers, const node_step& step) const;
+  void drop_surplus(const peer_reports& answers, node_step& step) const;
   void finish(node_step& step) const;
 
-  size_census census_;
+  peer_survey survey_;
   attempt attempt_;
   std::string request_;
 };

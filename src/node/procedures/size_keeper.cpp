@@ -11,6 +11,7 @@ namespace artillery::detail {
 namespace {
 
 constexpr duration write_back_interval = std::chrono::seconds{1};
+constexpr duration outsider_write_back_delay = std::chrono::seconds{5};
 
 }  // namespace
 
@@ -33,13 +34,13 @@ void size_keeper::update(node_step& step, std::uint64_t genesis) {
   if ((genesis != 0 && genesis != known_.genesis) || mutant(node_mutation::forgets_size)) known_ = {genesis, {}};
   if (genesis != 0) known_.size = newest_size(known_.size, step.facts);
   describe(step);
+  write_back(step);
   if (!step.settings.has_replica()) return;
   if (std::exchange(wanted_, step.size()).value_or(step.settings.expect) != step.size())
     step.act(action::want_replicas{step.size()});
   const bool needs_file =
       step.settings.has_directory && !step.facts.is_private && (known_.size.serial != 0 || stored_.size.serial != 0);
   if (needs_file && std::exchange(stored_, known_) != known_) step.act(action::store_size{known_});
-  write_back(step);
 }
 
 void size_keeper::learn(const size_record& other) {
@@ -49,8 +50,12 @@ void size_keeper::learn(const size_record& other) {
 /// The head ignores the write unless it follows the stored size.
 void size_keeper::write_back(node_step& step) {
   const replication::replica_status& here = step.facts.replica;
-  if (!step.is_chain_replica() || here.has_uncommitted_size || known_.size.serial <= here.size.serial)
+  const bool is_replica = step.is_chain_replica();
+  const bool can_tell = is_replica ? !here.has_uncommitted_size : step.facts.client_view.epoch != 0;
+  if (!can_tell || known_.size.serial <= (is_replica ? here.size : step.facts.client.size).serial)
     return writes_at_.reset();
+  // A client learns the size a moment after the view, and the replicas know better.
+  if (!writes_at_ && !is_replica) writes_at_ = step.now + outsider_write_back_delay;
   if (writes_at_ && !step.has_reached(*writes_at_)) return;
   writes_at_ = step.now + write_back_interval;
   step.wake_at(*writes_at_);

@@ -8,7 +8,7 @@
 namespace artillery::detail {
 
 /// Tracks the stored size of the node's chain, and keeps it in the node's directory. If the chain begins again with
-/// older data or none, a replica writes the size back.
+/// older data or none, the nodes that know it write it back.
 class size_keeper {
 public:
   explicit size_keeper(const size_record& stored) : known_{stored}, stored_{stored} {}

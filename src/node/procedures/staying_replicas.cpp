@@ -4,6 +4,7 @@
 #include <string_view>
 #include <tuple>
 
+#include "node/life_cycle/copy_policy.hpp"
 #include "node/mutant.hpp"
 
 namespace artillery::detail {
@@ -20,12 +21,12 @@ std::string_view zone_of_replica(const node_id& who, const node_facts& facts) {
 }  // namespace
 
 /// Voters win ties, so the choice stays the same after the hand-over. Then the replicas nearest to the head win.
-std::vector<node_id> choose_staying(const size_answers& answers, const node_step& step) {
+std::vector<node_id> choose_staying(const peer_reports& answers, const node_step& step) {
   const replication::view& chain = step.newest_view();
   std::vector<node_id> staying;
   const auto rank = [&](const replication::member& one) {
     const node_id& who = one.id.node;
-    const size_answer& answer = answers.at(who);
+    const peer_report& answer = answers.at(who);
     const auto in_zone = std::ranges::count(staying, zone_of_replica(who, step.facts),
                                             [&](const node_id& other) { return zone_of_replica(other, step.facts); });
     const bool is_kept =
@@ -33,7 +34,7 @@ std::vector<node_id> choose_staying(const size_answers& answers, const node_step
     return std::tuple{std::ranges::count(staying, who) == 0,
                       is_kept,
                       answer.can_host,
-                      answer.has_log,
+                      answer.has_log(),
                       answer.is_durable,
                       answer.is_sound,
                       std::ranges::count(step.facts.drained, who) == 0,
@@ -46,31 +47,31 @@ std::vector<node_id> choose_staying(const size_answers& answers, const node_step
   return staying;
 }
 
-std::string objection_to_staying(const std::vector<node_id>& staying, const size_answers& answers,
+std::string objection_to_staying(const std::vector<node_id>& staying, const peer_reports& answers,
                                  const node_step& step) {
   if (mutant(node_mutation::shrink_drops_last_copy)) return {};
   const std::vector<replication::member>& replicas = step.newest_view().replicas;
   for (const node_id& each : staying) {
-    if (!answers.at(each).can_host && !answers.at(each).is_older)
+    if (!answers.at(each).can_host && !answers.at(each).is_older())
       return "waiting until " + step.lives.name_of(each) + " has left";
   }
   if (staying.size() == replicas.size()) return {};
-  const auto stays = [&](bool size_answer::* quality) {
-    return std::ranges::any_of(staying, [&](const node_id& who) { return answers.at(who).*quality; });
-  };
-  const auto is_lost = [&](bool size_answer::* quality) {
-    return !stays(quality) &&
-           std::ranges::any_of(replicas, [&](const auto& one) { return answers.at(one.id.node).*quality; });
-  };
-  const auto lack_of = [&](const std::string& what) {
+  peer_reports kept;
+  for (const node_id& each : staying) kept.emplace(each, answers.at(each));
+  for (const replication::member& each : replicas) {
+    const node_id& who = each.id.node;
+    if (!kept.emplace(who, answers.at(who)).second) continue;
+    const shortfall lacks = may_release({who}, step.newest_view(), kept).lacks;
+    kept.erase(who);
+    if (lacks == shortfall::none) continue;
+    const std::string what = lacks == shortfall::disk     ? "the data on a disk"
+                             : lacks == shortfall::health ? "a working disk and store"
+                             : lacks == shortfall::log    ? "a complete copy of the replicated log"
+                                                          : "a complete copy";
     return "no replica that would stay has " + what + ": see the status of " + step.lives.names_of(staying) +
            ", or resize again and keep other nodes";
-  };
-  // The only copy of a log is not complete during a long call of its state machine.
-  if (step.facts.replica.machine && !stays(&size_answer::has_log))
-    return lack_of("a complete copy of the replicated log");
-  if (is_lost(&size_answer::is_durable)) return lack_of("the data on a disk");
-  return is_lost(&size_answer::is_sound) ? lack_of("a working disk and store") : std::string{};
+  }
+  return {};
 }
 
 }  // namespace artillery::detail

@@ -1,17 +1,47 @@
 #include "node/procedures/stop_check.hpp"
 
+#include <algorithm>
 #include <utility>
-
-#include "node/diagnosis/log_copies.hpp"
-#include "node/procedures/machine_census.hpp"
 
 namespace artillery::detail {
 
-void stop_check::on_reply(node_reply reply) {
+namespace {
+
+/// Returns why not every single node can be stopped, by the reports of the chain's nodes. Empty if any one can.
+std::string explain_unsafe_stop(peer_reports reports, const node_step& step) {
+  const replication::view& chain = step.newest_view();
+  const auto is_blocked = [&](const auto& each) {
+    return reports.contains(each.id.node) && reports.at(each.id.node).is_blocked;
+  };
+  // If all disks are full, stopping one node makes nothing worse.
+  if (std::ranges::all_of(chain.replicas, is_blocked)) {
+    for (auto& each : reports) each.second.is_blocked = false;
+  }
+  if (std::string text = explain_incomplete(reports, step); !text.empty()) return text;
+  std::vector<node_id> silent;
+  for (const node_id& who : nodes_in_view(chain)) {
+    const auto found = reports.find(who);
+    if (found == reports.end()) {
+      if (!lists_node(chain.learners, who) || lists_node(chain.voters, who)) silent.push_back(who);
+      continue;
+    }
+    if (found->second.epoch > chain.epoch) return "the chain is changing";
+    const bool should_have_copy = chain.replicas.size() < step.size() && std::ranges::count(chain.kept_out, who) == 0;
+    if (should_have_copy && !lists_node(chain.replicas, who))
+      return step.lives.name_of(who) + " needs a complete copy of the data first";
+  }
+  const auto is_silent = [&](const replication::member& one) { return !reports.contains(one.id.node); };
+  const auto voting = chain.voters.size() - static_cast<std::size_t>(std::ranges::count_if(chain.voters, is_silent));
+  const bool lacks_voter = !chain.voters.empty() && voting <= chain.voters.size() / 2 + 1;
+  if (silent.empty() || (!lacks_voter && std::ranges::none_of(chain.replicas, is_silent))) return {};
+  return step.lives.names_of(silent) + (silent.size() == 1 ? " does not answer" : " do not answer");
+}
+
+}  // namespace
+
+void stop_check::on_reply(const node_reply& reply) {
   for (check& each : checks_) {
-    if (each.call != reply.of.number) continue;
-    each.reply = std::move(reply);
-    return;
+    if (each.call == reply.of.number) each.survey.on_reply(reply);
   }
 }
 
@@ -22,43 +52,12 @@ void stop_check::update(node_step& step, const std::string& stop_remark) {
 }
 
 bool stop_check::advance(check& one, node_step& step, const std::string& stop_remark) {
+  call_result result{.call = one.call, .error = one.survey.error(), .text = stop_remark};
   // A cluster that needs no chain has nobody to ask.
-  if (!one.answers && stop_remark.empty() && step.newest_view().epoch != 0) {
-    one.answers.emplace(step.newest_view(), step.settings.id);
-    step.act(action::ask_members{{ticket::owner::stop_check, one.call},
-                                 std::string{node_config::ping_topic},
-                                 bytes{std::string{chain_answers::question}},
-                                 one.answers->nodes(),
-                                 one.timeout});
-  }
-  if (one.answers && !one.reply) return false;
-  call_result result{.call = one.call, .stop_remark = stop_remark};
-  if (one.reply && one.reply->error) {
-    result = {one.call, one.reply->error};
-  } else if (one.reply && stop_remark.empty() && one.has_asked_for_logs) {
-    machine_census census;
-    census.on_reply(*one.reply);
-    for (const auto& [from, text] : one.reply->answers) {
-      if (census.lacks_log(from))
-        result.stop_remark = explain_incomplete_machine(step.lives.name_of(from), replication::machine_state::absent);
-    }
-  } else if (one.reply && stop_remark.empty()) {
-    for (const auto& [from, text] : one.reply->answers) one.answers->take(from, text);
-    if (step.is_chain_replica() && step.facts.replica.is_storage_blocked()) one.answers->note_own_blocked();
-    result.stop_remark = one.answers->why_not_to_stop(step.size(), step.lives);
-    // An older release answers that it has a copy, although it runs no log.
-    std::vector<node_id> replicas = one.answers->nodes();
-    std::erase_if(replicas, [&](const node_id& who) { return !lists_node(step.newest_view().replicas, who); });
-    if (result.stop_remark.empty() && step.facts.replica.machine && !replicas.empty()) {
-      one.has_asked_for_logs = true;
-      one.reply.reset();
-      step.act(action::ask_members{{ticket::owner::stop_check, one.call},
-                                   std::string{node_config::ping_topic},
-                                   bytes{std::string{machine_census::question}},
-                                   std::move(replicas),
-                                   one.timeout});
-      return false;
-    }
+  if (!result.error && stop_remark.empty() && step.newest_view().epoch != 0) {
+    auto reports = one.survey.poll(nodes_in_view(step.newest_view()), {ticket::owner::stop_check, one.call}, step);
+    if (!reports) return false;
+    result.text = explain_unsafe_stop(*std::move(reports), step);
   }
   step.out.results.push_back(std::move(result));
   return true;

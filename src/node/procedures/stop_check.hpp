@@ -1,20 +1,19 @@
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "node/node_step.hpp"
-#include "node/procedures/chain_answers.hpp"
+#include "node/procedures/peer_survey.hpp"
 
 namespace artillery::detail {
 
 /// Answers whether a node of the chain can be stopped: first by what this node knows, then by asking all nodes of the
-/// chain.
+/// chain. Membership takes a while to notice that one has ended.
 class stop_check {
 public:
-  void begin(call_id call, duration timeout) { checks_.push_back({call, timeout}); }
-  void on_reply(node_reply reply);
+  void begin(call_id call, duration timeout) { checks_.push_back({call, peer_survey{{.timeout = timeout}}}); }
+  void on_reply(const node_reply& reply);
   [[nodiscard]] bool is_idle() const noexcept { return checks_.empty(); }
   /// `stop_remark`: as in the node's status.
   void update(node_step& step, const std::string& stop_remark);
@@ -22,10 +21,7 @@ public:
 private:
   struct check {
     call_id call = 0;
-    duration timeout{};
-    std::optional<chain_answers> answers{};  ///< set once the nodes were asked
-    std::optional<node_reply> reply{};
-    bool has_asked_for_logs = false;
+    peer_survey survey;
   };
 
   /// Returns true if the call was completed.

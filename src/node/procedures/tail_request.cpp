@@ -1,7 +1,10 @@
 #include "node/procedures/tail_request.hpp"
 
+#include <algorithm>
+#include <array>
 #include <chrono>
 #include <string>
+#include <utility>
 
 namespace artillery::detail {
 
@@ -9,16 +12,33 @@ namespace {
 
 constexpr duration tail_request_timeout = std::chrono::seconds{1};
 
+using change_kind = replication::view_change::kind;
+constexpr std::array<std::pair<change_kind, std::string_view>, 3> change_words{
+    {{change_kind::add, " add "}, {change_kind::remove, " remove "}, {change_kind::readmit, " readmit "}}};
+
 }  // namespace
 
 void request_change(const replication::view_change& what, node_step& step) {
   const replication::view& chain = step.newest_view();
   const node_id& tail = chain.replicas.back().id.node;
-  const bool adds = what.what == replication::view_change::kind::add;
+  const bool adds = what.what == change_kind::add;
   if (step.lives.is_own(tail) || (!adds && step.is_chain_replica()))
     return step.act(action::change_view{what, tail_request_timeout});
-  const std::string text = std::to_string(chain.epoch) + (adds ? " add " : " remove ") + to_string(what.node);
+  const auto word = std::ranges::find(change_words, what.what, [](const auto& each) { return each.first; });
+  const std::string text = std::to_string(chain.epoch) + std::string{word->second} + to_string(what.node);
   step.act(action::send_message{tail, std::string{tail_request_topic}, bytes{text}, tail_request_timeout});
+}
+
+/// The successors take turns, since one may not ask to join.
+void admit_successor(const std::vector<node_id>& successors, time_point& next_at, node_step& step) {
+  const replication::view& chain = step.newest_view();
+  const auto is_replica = [&](const node_id& who) { return lists_node(chain.replicas, who); };
+  if (successors.empty() || chain.replicas.size() < step.size() || !chain.learners.empty()) return;
+  if (std::ranges::any_of(successors, is_replica) || !step.has_reached(next_at)) return;
+  next_at = step.now + tail_request_timeout;
+  step.wake_at(next_at);
+  const auto turn = static_cast<std::size_t>(step.now.time_since_epoch() / tail_request_timeout);
+  request_change(replication::view_change::add(successors[turn % successors.size()]), step);
 }
 
 void serve_tail_request(const membership::message& request, node_step& step) {
@@ -30,11 +50,10 @@ void serve_tail_request(const membership::message& request, node_step& step) {
   const std::string_view text = request.payload.text();
   const auto node = parse_node_id(text.substr(text.rfind(' ') + 1));
   if (!node) return;
-  const std::string epoch = std::to_string(here.view.epoch);
-  if (text.starts_with(epoch + " add "))
-    step.act(action::change_view{replication::view_change::add(*node), tail_request_timeout});
-  if (text.starts_with(epoch + " remove "))
-    step.act(action::change_view{replication::view_change::remove(*node), tail_request_timeout});
+  for (const auto& [kind, word] : change_words) {
+    if (text.starts_with(std::to_string(here.view.epoch) + std::string{word}))
+      step.act(action::change_view{{kind, *node}, tail_request_timeout});
+  }
 }
 
 }  // namespace artillery::detail

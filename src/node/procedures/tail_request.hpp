@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string_view>
+#include <vector>
 
 #include "node/node_step.hpp"
 
@@ -11,8 +12,11 @@ namespace artillery::detail {
 
 inline constexpr std::string_view tail_request_topic = "artillery.change";
 
-/// `what` adds or removes a node.
+/// `what` adds, removes or readmits a node.
 void request_change(const replication::view_change& what, node_step& step);
+/// Has one of these nodes admitted beyond the chain's size, unless the chain admits nodes by itself, or one of them has
+/// joined already. `next_at` paces the requests.
+void admit_successor(const std::vector<node_id>& successors, time_point& next_at, node_step& step);
 /// Ignores senders that have no part in the chain and do not ask to join it, such as clients.
 void serve_tail_request(const membership::message& request, node_step& step);
 

@@ -37,6 +37,16 @@ void report_drained_nodes(node_step& step) {
   }
 }
 
+/// A new replica publishes where it votes a moment after it has joined.
+void report_unknown_successors(const voter_plan& plan, const voter_roll& roll, node_step& step) {
+  const replication::view& chain = step.newest_view();
+  for (const replication::member& each : chain.replicas) {
+    const node_id& who = each.id.node;
+    if (!plan.outgoing().empty() && !lists_node(chain.voters, who) && !roll.as_new_voter(who))
+      step.pending.push_back("waiting until " + step.lives.name_of(who) + " can vote");
+  }
+}
+
 }  // namespace
 
 void voter_keeper::on_reply(const node_reply& reply) {
@@ -55,7 +65,7 @@ void voter_keeper::update(node_step& step) {
   const voter_plan plan{step, find_lost_voters(roll, step), failed_};
   const auto next = plan.next();
   mover_.update(plan.outgoing(), next.has_value(), step);
-  if (!next) return;
+  if (!next) return report_unknown_successors(plan, roll, step);
   step.pending.push_back(next->summary + (last_error_ ? " (last attempt: " + last_error_.message() + ')' : ""));
   const bool is_head = step.is_chain_replica() && chain.replicas.front().id == step.facts.replica.self;
   const bool resigns = is_own_vote_unwritable(step) && lists_node(chain.voters, step.settings.id) &&
@@ -74,11 +84,12 @@ std::vector<node_id> voter_keeper::find_lost_voters(const voter_roll& roll, node
     // The chain would have dropped a replica that has failed, whatever membership reports.
     const bool runs = roll.works(each) || (lists_node(step.newest_view().replicas, who) && !lives.has_lost_vote(each));
     const bool is_unwritable = lives.is_own(who) && is_own_vote_unwritable(step);
+    if (mutant(node_mutation::replaces_voter_early) && !lives.is_alive(who)) lost.push_back(who);
     if (runs && !is_unwritable) continue;
     if (is_unwritable) step.wake_at(step.now + own_vote_check_interval);
     const time_point since = missing_since_[each.id] = before.try_emplace(each.id, step.now).first->second;
     const bool has_stopped = lives.has_lost_vote(each) || (lives.is_gone(who) && !lives.has_failed(who));
-    const bool cannot_return = (has_stopped && !lives.keeps_vote(who)) || mutant(node_mutation::replaces_voter_early);
+    const bool cannot_return = has_stopped && !lives.keeps_vote(who);
     if (cannot_return || step.has_reached(since + step.settings.replace_after)) lost.push_back(who);
   }
   return lost;

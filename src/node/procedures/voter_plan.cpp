@@ -15,6 +15,8 @@ const char* reason_to_leave(outgoing_voter::ground why) noexcept {
     case outgoing_voter::ground::lost: return " is gone, or cannot vote";
     case outgoing_voter::ground::dismissed: return " was drained or removed";
     case outgoing_voter::ground::zone: return " shares its zone with too many voters";
+    case outgoing_voter::ground::no_replica:
+    case outgoing_voter::ground::guards_zone: return " has no replica";
   }
   return "";
 }
@@ -33,6 +35,38 @@ voter_plan::voter_plan(const node_step& step, const std::vector<node_id>& lost, 
                         chain_.voters.size() >= step.size() && !step.is_shrinking();
   if (is_whole && step.settings.replace_voters && !mutant(node_mutation::voters_ignore_zones))
     add_voters_of_dominant_zone();
+  const bool follows = step.settings.replace_voters || mutant(node_mutation::ignores_replace_voters);
+  if (follows && !step.is_shrinking() && !mutant(node_mutation::votes_stay_behind) &&
+      !mutant(node_mutation::never_replaces_voter))
+    add_voters_without_replica();
+}
+
+bool voter_plan::stays(const node_id& voter) const {
+  const auto vote = std::ranges::find(chain_.voters, voter, [](const auto& one) { return one.id.node; });
+  const bool leaves = step_.lives.is_own(voter) ? step_.is_leaving : step_.others_leaving.contains(voter);
+  return vote != chain_.voters.end() && roll_.works(*vote) && step_.lives.is_alive(voter) && !leaves;
+}
+
+/// Whether the swap would give a zone half of the votes or more, and more than the zone that loses one has now.
+bool voter_plan::crowds_zone(const node_id& from, const node_id& to) const {
+  const std::string_view zone = roll_.zone_of(to);
+  if (zone.empty() || zone == roll_.zone_of(from) || chain_.voters.size() < 3) return false;
+  const std::size_t votes = roll_.count_in(zone, chain_.voters) + 1;
+  return 2 * votes >= chain_.voters.size() && votes > roll_.count_in(roll_.zone_of(from), chain_.voters) &&
+         !mutant(node_mutation::voters_ignore_zones);
+}
+
+/// An absent voter protects no zone, and goes first.
+void voter_plan::add_voters_without_replica() {
+  const voters successors = roll_.successors();
+  for (const replication::member& each : chain_.voters) {
+    const node_id& who = each.id.node;
+    if (lists_node(chain_.replicas, who) || lists_node(chain_.learners, who)) continue;
+    const auto crowds = [&](const replication::member& other) { return crowds_zone(who, other.id.node); };
+    const bool guards = stays(who) && !successors.empty() && std::ranges::all_of(successors, crowds);
+    outgoing_.insert(stays(who) ? outgoing_.end() : outgoing_.begin(),
+                     {who, guards ? outgoing_voter::ground::guards_zone : outgoing_voter::ground::no_replica});
+  }
 }
 
 /// An operator who names the nodes to keep may be about to stop all others.
@@ -90,7 +124,14 @@ std::optional<voter_plan::voters> voter_plan::swap(const outgoing_voter& leaving
   voters candidates = roll_.successors();
   std::erase_if(candidates, [&](const replication::member& each) {
     const bool is_weaker = step_.lives.keeps_vote(leaving.node) && !step_.lives.keeps_vote(each.id.node);
-    return leaving.why == outgoing_voter::ground::zone && (is_weaker || !roll_.spreads(leaving.node, each.id.node));
+    if (step_.others_leaving.contains(each.id.node) || (step_.lives.is_own(each.id.node) && step_.is_leaving))
+      return true;
+    switch (leaving.why) {
+      case outgoing_voter::ground::lost:
+      case outgoing_voter::ground::dismissed: return false;
+      case outgoing_voter::ground::zone: return is_weaker || !roll_.spreads(leaving.node, each.id.node);
+      default: return is_weaker || (stays(leaving.node) && crowds_zone(leaving.node, each.id.node));
+    }
   });
   const auto successor = best_of(std::move(candidates), next);
   if (!successor) return std::nullopt;

@@ -12,7 +12,13 @@ namespace artillery::detail {
 
 /// A voter whose vote should go to another node.
 struct outgoing_voter {
-  enum class ground : std::uint8_t { lost, dismissed, zone };
+  enum class ground : std::uint8_t {
+    lost,
+    dismissed,
+    zone,        ///< its zone has too many votes
+    no_replica,  ///< votes follow replicas
+    guards_zone  ///< it has no replica, but only successors in crowded zones. So a replica should move to it instead
+  };
   node_id node;
   ground why{};
 };
@@ -37,6 +43,9 @@ private:
   using voters = std::vector<replication::member>;
 
   void add_voters_of_dominant_zone();
+  void add_voters_without_replica();
+  [[nodiscard]] bool crowds_zone(const node_id& from, const node_id& to) const;
+  [[nodiscard]] bool stays(const node_id& voter) const;
   [[nodiscard]] std::optional<planned_voters> shrink() const;
   [[nodiscard]] std::optional<planned_voters> grow() const;
   [[nodiscard]] std::optional<voters> swap(const outgoing_voter& leaving, voters next) const;

@@ -125,7 +125,12 @@ bool placement::has_lost_copy(const version& last) const noexcept {
       passive_ && !is_of_later_chain && (view_.storage == storage_mode::disk || mutant(mutation::counts_any_disk));
   // After `forget_view`, it may hold the log of another chain. That must not become the start of an empty one.
   const bool is_foreign = !passive_ && last.seq != 0;
-  return follows_views() && !has_all && (!is_new_chain || is_foreign);
+  // Only this process can have made a view in which it is the only replica and voter: it has forced a chain with that
+  // log.
+  const bool is_own_force = is_foreign && !is_new_chain && !is_of_later_chain && has_one_replica() &&
+                            head().id == self_ && view_.voters.size() == 1 &&
+                            view_.voters.front().id.node == self_.node;
+  return follows_views() && !has_all && !is_own_force && (!is_new_chain || is_foreign);
 }
 
 /// R14: whether a passive replica takes part in the view that it has just adopted.

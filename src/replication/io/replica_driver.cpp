@@ -473,6 +473,10 @@ void replica_driver::stay() {
          [](replica_driver& self) { self.step([&self](core& c, const step_context&) { c.stay(self.reached_at()); }); });
 }
 
+void replica_driver::rename() {
+  submit(shared(), [](replica_driver& self) { self.step([](core& c, const step_context& at) { c.rename(at); }); });
+}
+
 void replica_driver::forget_view() {
   submit(shared(), [](replica_driver& self) {
     self.step([&self](core& c, const step_context& at) {

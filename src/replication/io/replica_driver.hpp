@@ -71,6 +71,8 @@ public:
   [[nodiscard]] bool may_have_peers() const noexcept { return has_authority_ && !is_private_; }
   /// See `core::forget_view`.
   void forget_view();
+  /// See `core::rename`.
+  void rename();
   void change_address(const endpoint& at);
   void hint(const node_id& about, peer_hint what);
   [[nodiscard]] const read_front& front() const noexcept { return front_; }

@@ -121,6 +121,11 @@ void leadership::answer_calls(const term_entries& entries, const log_step& step)
 
 void leadership::flush(const surroundings& around, const log_step& step) {
   known_.follow_reports(around.peers);
+  is_resigned_ = step.chain.is_resigned;
+  if (is_resigned_ && held_ && around.entries.term().takes(held_->number)) {
+    around.entries.term().close();
+    held_->successor = node_id{};
+  }
   if (held_) tend_term(*held_, around, step);
   if (!held_ && claim_ == 0) {
     // Such a term is of an earlier run, or of a claim whose outcome was unknown.
@@ -158,7 +163,7 @@ const char* leadership::cause_of_loss(held_term& held, const surroundings& aroun
   if (around.own.state == machine_state::stalled || !around.own.can_apply)
     return "its state machine or its disk has failed or stalls";
   if (is_overtaken(held, around, step)) return "its state machine has applied no entry within apply_timeout";
-  if (!held.is_granted && candidates_.empty()) return "it is no longer a candidate";
+  if (!held.is_granted && !is_candidate()) return "it is no longer a candidate";
   return is_isolated(held, around.peers, step) ? "it cannot reach the chain" : nullptr;
 }
 
@@ -206,7 +211,7 @@ void leadership::end_term(std::uint64_t number, node_id successor, const char* c
 
 void leadership::campaign(const surroundings& around, const log_step& step) {
   const std::uint64_t newest_term = known_.term().number;
-  if (candidates_.empty() || (known_.leader(step.chain) && !mutant(term_mutation::deposes_healthy_leader)))
+  if (!is_candidate() || (known_.leader(step.chain) && !mutant(term_mutation::deposes_healthy_leader)))
     return vacancy_.reset();
   if (!vacancy_ || vacancy_->term != newest_term) vacancy_ = vacancy{newest_term, step.now, around.newest};
   const vacancy seen = *vacancy_;
@@ -240,7 +245,7 @@ void leadership::campaign(const surroundings& around, const log_step& step) {
 /// An idle chain detects a hanging replica quickly only after a write, and only the leader writes entries. So a
 /// candidate sends an empty append, which changes nothing. The chain decides whether the leader has failed.
 void leadership::probe_silent_leader(const surroundings& around, const log_step& step) {
-  if (candidates_.empty() || claim_ != 0 || !around.peers.is_at_replica()) return;
+  if (!is_candidate() || claim_ != 0 || !around.peers.is_at_replica()) return;
   const std::optional<node_id> leader = known_.leader(step.chain);
   if (!leader || !around.peers.knows(*leader)) return;
   if (!step.is_due(std::max(around.peers.last_report_at(*leader) + leader_silence_max, claims_at_))) return;

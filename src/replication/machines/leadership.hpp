@@ -46,7 +46,7 @@ public:
   void flush(const surroundings& around, const log_step& step);
 
   [[nodiscard]] term_report report() const noexcept {
-    return {known_.term().number, known_.has_ended(), known_.successor(), !candidates_.empty()};
+    return {known_.term().number, known_.has_ended(), known_.successor(), is_candidate()};
   }
   void describe(log_status& into, const peer_reports& peers, const chain_facts& chain) const;
   [[nodiscard]] status_stamp stamp(std::uint64_t upkeeps, const chain_facts& chain) const {
@@ -76,6 +76,7 @@ private:
     std::uint64_t newest = 0;
   };
 
+  [[nodiscard]] bool is_candidate() const noexcept { return !candidates_.empty() && !is_resigned_; }
   void tend_term(held_term& held, const surroundings& around, const log_step& step);
   [[nodiscard]] const char* cause_of_loss(held_term& held, const surroundings& around, const log_step& step);
   [[nodiscard]] static bool is_overtaken(held_term& held, const surroundings& around, const log_step& step);
@@ -92,6 +93,7 @@ private:
   ticket claim_ = 0;  // the append that begins a term, or probes the chain
   time_point claims_at_ = time_point::min();
   bool has_met_0_3_ = false;
+  bool is_resigned_ = false;  // see `chain_facts`
 
   std::vector<ticket> candidates_;
   std::vector<term_call> watchers_;

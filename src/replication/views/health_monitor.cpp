@@ -44,6 +44,8 @@ void health_monitor::hint(const node_id& about, peer_hint what, const link_table
   std::erase_if(evidence_.missed, [&](const node_since& of) { return of.who == about; });
   const bool is_gone = what == peer_hint::failed || what == peer_hint::left;
   if (is_gone && step.place.follows_views()) note_failed(about);
+  if (what == peer_hint::left) note_released(about, step);
+  if (what == peer_hint::present) std::erase(evidence_.released, about);
   if (what == peer_hint::missed && step.place.follows_views()) note_missed(about, links, step);
 }
 
@@ -127,6 +129,28 @@ bool health_monitor::may_drop(const view& next, link_table& links, const join_re
 void health_monitor::stop_suspecting(link_table& links, const replica_step& step) {
   if (asks_predecessor(step.place)) links.to_tail().close(step.now, step.random, step.out);
   evidence_.suspects_since.reset();
+  evidence_.accused.clear();
+  evidence_.confirmed.clear();
+}
+
+bool health_monitor::is_witnessed(const view& next, const join_requests& joins, const replica_step& step) {
+  std::vector<node_id> accused;
+  for (const member& each : step.place.view().replicas) {
+    if (!step.config.has_witnesses || next.replicas.size() > 1 || is_replica(next, each.id)) continue;
+    const node_id& who = each.id.node;
+    const candidate* const asks = joins.find(who);
+    const bool has_restarted = asks != nullptr && !asks->has_served;
+    if (!has_restarted &&
+        std::ranges::count(evidence_.released, who) + std::ranges::count(evidence_.confirmed, who) == 0)
+      accused.push_back(who);
+  }
+  if (std::exchange(evidence_.accused, accused) != accused && !accused.empty())
+    step.announce(event::kind::needs_witness);
+  return accused.empty();
+}
+
+void health_monitor::confirm(const node_id& who) {
+  if (std::erase(evidence_.accused, who) != 0) evidence_.confirmed.push_back(who);
 }
 
 bool health_monitor::has_live_peer(const link_table& links, const replica_step& step) {
@@ -158,16 +182,27 @@ void health_monitor::on_lapsed(bool is_successor, const lease& own, const durabi
   const bool had_lease = own.expected_until() > step.now && step.now - own.held_since() >= step.config.failed_after;
   if (step.place.view().leases == lease_mode::timed && !had_lease) return;
   ++step.counters.hints;
-  note_failed((is_successor ? step.place.successor() : step.place.predecessor()).id.node);
+  const node_id& who = (is_successor ? step.place.successor() : step.place.predecessor()).id.node;
+  note_failed(who);
+  note_released(who, step);
 }
 
 void health_monitor::hash(detail::state_hash& into, time_point now) const {
   into.add(send_lapse_at_, now).add(evidence_.reported_failed.size());
   for (const node_id& each : evidence_.reported_failed) into.add(each);
+  for (const auto* list : {&evidence_.released, &evidence_.accused, &evidence_.confirmed}) {
+    into.add(list->size());
+    for (const node_id& each : *list) into.add(each);
+  }
   for (const node_since& each : evidence_.missed) into.add(each.who).add(each.since, now);
   into.add(evidence_.suspects_since, now).add(evidence_.seeks_live_peer_since, now).add(answers_.size());
   if (awaits_evidence(now)) into.add(evidence_.due_at, now);
   for (const node_since& each : answers_) into.add(each.who).add(each.since, now);
+}
+
+void health_monitor::note_released(const node_id& who, const replica_step& step) {
+  const bool matters = step.config.has_witnesses && includes_node(step.place.view().replicas, who);
+  if (matters && std::ranges::count(evidence_.released, who) == 0) evidence_.released.push_back(who);
 }
 
 void health_monitor::note_missed(const node_id& who, const link_table& links, const replica_step& step) {

@@ -53,6 +53,11 @@ public:
   [[nodiscard]] bool may_drop(const view& next, link_table& links, const join_requests& joins,
                               const replica_step& step);
   void stop_suspecting(link_table& links, const replica_step& step);
+  /// Whether this replica may go on with `next`, as far as witnesses are needed: it never becomes the only one by its
+  /// own accusation. Otherwise it asks for them. See `replica_config::has_witnesses`.
+  [[nodiscard]] bool is_witnessed(const view& next, const join_requests& joins, const replica_step& step);
+  void confirm(const node_id& who);
+  [[nodiscard]] const std::vector<node_id>& accused() const noexcept { return evidence_.accused; }
   /// A tail opens no links. Before it drops its predecessor, it opens one to ask whether the predecessor answers.
   [[nodiscard]] bool asks_predecessor(const placement& place) const noexcept {
     return evidence_.suspects_since && place.is_tail() && place.has_predecessor();
@@ -82,8 +87,12 @@ private:
     std::optional<time_point> suspects_since;  // it would drop others with no evidence but its own links
     std::optional<time_point> seeks_live_peer_since;  // it looks for live replicas, to yield its node id
     std::optional<time_point> due_at;                 // see `awaits_evidence`
+    std::vector<node_id> released;                    // replicas that have asked to be dropped
+    std::vector<node_id> accused;                     // see `is_witnessed`
+    std::vector<node_id> confirmed;                   // former accused ones, while the accusation lasts
   };
 
+  void note_released(const node_id& who, const replica_step& step);
   void note_missed(const node_id& who, const link_table& links, const replica_step& step);
   [[nodiscard]] static std::optional<bool> answers(const node_since& missed, const link_table& links,
                                                    const replica_step& step);

@@ -80,6 +80,11 @@ std::optional<view> keeping_out(const view& now, const node_id& who, bool tail_o
   return next == now ? std::nullopt : step(now, std::move(next), tail_opened);
 }
 
+std::optional<view> readmitting(const view& now, const node_id& who, bool tail_opened) {
+  view next = now;
+  return std::erase(next.kept_out, who) == 0 ? std::nullopt : step(now, std::move(next), tail_opened);
+}
+
 std::optional<view> with_voters(const view& now, std::vector<member> voters) {
   view next = now;
   next.voters = std::move(voters);

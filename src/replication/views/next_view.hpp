@@ -36,6 +36,9 @@ namespace artillery::replication {
 /// Removes the replica or learner of this node. The node is kept out from then on.
 [[nodiscard]] std::optional<view> keeping_out(const view& now, const node_id& who, bool tail_opened);
 
+/// No longer keeps this node out.
+[[nodiscard]] std::optional<view> readmitting(const view& now, const node_id& who, bool tail_opened);
+
 /// Sets the address of a replica or learner, which listens elsewhere now.
 [[nodiscard]] std::optional<view> with_address(const view& now, const member& who, bool tail_opened);
 

@@ -7,6 +7,7 @@
 #include "base/deadline.hpp"
 #include "replication/mutant.hpp"
 #include "replication/ticks.hpp"
+#include "replication/views/enough_copies.hpp"
 #include "replication/views/failure_detector.hpp"
 #include "replication/views/next_view.hpp"
 
@@ -29,6 +30,7 @@ bool is_done(const placement& place, const view_change& what) noexcept {
     case view_change::kind::remove:
       return !includes_node(now.replicas, what.node) && !includes_node(now.learners, what.node) &&
              is_kept_out(now, what.node);
+    case view_change::kind::readmit: return !is_kept_out(now, what.node);
     case view_change::kind::repair: return true;
     case view_change::kind::restart: return place.is_listed_as_replica();
     case view_change::kind::withdraw: return !place.is_listed_as_replica();
@@ -108,6 +110,9 @@ std::optional<view> reconfiguration::asked_step(const join_requests& joins, cons
     if (each.what.what == view_change::kind::remove) {
       if (auto next = keeping_out(place.view(), each.what.node, place.tail_opened())) return next;
     }
+    if (each.what.what == view_change::kind::readmit) {
+      if (auto next = readmitting(place.view(), each.what.node, place.tail_opened())) return next;
+    }
     if (each.what.what == view_change::kind::withdraw) {
       if (auto next = without(place.view(), {&place.self(), 1}, place.tail_opened())) return next;
     }
@@ -132,6 +137,7 @@ void reconfiguration::begin_epoch(const view& before, const replica_step& step) 
   }
   was_passive_ = step.place.is_passive();
   repair_.followed(before, step.place.view(), step.now);
+  repair_.set_short(!are_enough_copies(step.place.view().replicas.size(), step.config));
 }
 
 void reconfiguration::hint(const node_id& about, peer_hint what, time_point now) {

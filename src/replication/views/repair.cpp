@@ -61,10 +61,11 @@ void repair::count_failure(const node_id& who, time_point at) {
 }
 
 duration repair::kept_out_for(const failures& of) const noexcept {
+  const duration longest = is_short_ ? readmit_min_ : readmit_max_;
   duration pause = readmit_min_;
-  for (std::uint32_t i = 1; i < of.times && pause < readmit_max_; ++i) pause *= 2;
+  for (std::uint32_t i = 1; i < of.times && pause < longest; ++i) pause *= 2;
   // The first time, the node may return at once: most nodes that fail do so only once.
-  return of.times <= 1 ? duration{0} : std::min(pause, readmit_max_);
+  return of.times <= 1 ? duration{0} : std::min(pause, longest);
 }
 
 std::optional<time_point> repair::kept_out_until(const node_id& who, time_point at) const noexcept {
@@ -85,7 +86,7 @@ std::vector<readmission> repair::readmissions() const {
 }
 
 void repair::hash(detail::state_hash& into, time_point now) const {
-  into.add(failures_.size());
+  into.add(failures_.size()).add(is_short_);
   for (const failures& each : failures_) into.add(each.who).add(each.times).add(each.last, now);
   into.add(leaving_.size());
   for (const departure& each : leaving_) into.add(each.who).add(each.since, now);

@@ -46,6 +46,9 @@ public:
     if (replicas > wanted_) failures_.clear();
     wanted_ = replicas;
   }
+  /// While the chain has too few copies, an unstable replica is better than none. So no node is kept out for longer
+  /// than `readmit_min`.
+  void set_short(bool is_short) noexcept { is_short_ = is_short; }
   /// Admits only these nodes until then. After a restart of all they have the log, and a spare node would need a copy.
   void reserve_places(const std::vector<member>& former, time_point until) {
     reserved_for_ = former;
@@ -90,6 +93,7 @@ private:
   std::size_t wanted_;
   duration readmit_min_;
   duration readmit_max_;
+  bool is_short_ = false;
   std::vector<failures> failures_;
   std::vector<departure> leaving_;  // nodes that leave at their own request
   std::vector<member> reserved_for_;

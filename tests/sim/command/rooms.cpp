@@ -252,6 +252,7 @@ drawn nodes_drawn(std::uint64_t seed, const sim::run_options& options) {
                                       (each.directory.empty() ? "without a directory" : objects) +
                                       (each.tags.empty() ? "" : ", zone " + each.tags.begin()->second));
   }
+  if (swarm.life) lines.emplace_back("episode", artillery::detail::enumerator_of<sim::life_episode>{*swarm.life}.name);
   if (swarm.sizes) {
     const artillery::node_config& first = swarm.nodes.front();
     lines.emplace_back("story", swarm.sizes->loses_originals ? "the original hosts are lost" : "resizes");
@@ -311,10 +312,11 @@ drawn chains_drawn(std::uint64_t seed, const sim::run_options& options) {
       {"damage", swarm.has_damage ? "yes" : "no"},
       {"time", time_text(swarm.time)},
       {"loss", std::to_string(swarm.links.loss) + " per thousand"}};
+  if (swarm.life) lines.emplace_back("episode", artillery::detail::enumerator_of<sim::life_episode>{*swarm.life}.name);
   for (std::size_t i = 0; i < swarm.nodes.size(); ++i) {
     const artillery::node_config& each = swarm.nodes[i];
     lines.emplace_back(each.name, std::string{each.expect == 0 ? "client" : "host"} +
-                                      (i < swarm.founders ? "" : ", added later") +
+                                      (i < swarm.founders || swarm.life ? "" : ", added later") +
                                       (each.tags.empty() ? "" : ", zone " + each.tags.begin()->second));
   }
   return lines;

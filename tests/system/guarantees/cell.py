@@ -47,13 +47,13 @@ class Cell:
         return wait_until("the chain is complete",
                           lambda: len(first := self.chains(self.cluster.nodes[0])[0]) == 3 and first)
 
-    def chains(self, asked):
+    def chains(self, asked, survey=True):
         """Returns the replicas of each chain with data."""
         if not self.configuration.chains:
             return [self.cluster.replicas(asked)]
         by_id = {node.id: node for node in self.cluster}
         return [[by_id.get(each) for each in chain["replicas"]]
-                for chain in asked.ask("status", survey=True)["chains"]["chains"]]
+                for chain in asked.ask("status", survey=survey)["chains"]["chains"]]
 
     def voters(self, asked):
         """Returns the ids of the voters of the only chain or the root. With etcd there are none."""

@@ -80,6 +80,14 @@ class Host(Agent):
         queue = ["tbf", "rate", rate, "burst", "16k", "latency", "50ms"] if rate else []
         run("tc", "qdisc", "add" if rate else "del", "dev", self.link, "root", *queue)
 
+    def lose_packets(self, percent):
+        """Lets the bridge drop this share of the host's packets, in both directions."""
+        rules = [f"add rule bridge loss pass {way} {self.link} numgen random mod 100 < {percent} drop"
+                 for way in ("iifname", "oifname") if percent]
+        run("nft", "-f", "-", input="\n".join([
+            "add table bridge loss", "add chain bridge loss pass { type filter hook forward priority 0; }",
+            "flush chain bridge loss pass", *rules, ""]))
+
     def resize_disk(self, mib):
         run("mount", "-o", f"remount,size={mib}m", self.disk)
 

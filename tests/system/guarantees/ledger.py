@@ -3,6 +3,7 @@
 import hashlib
 import itertools
 import threading
+import time
 
 TIMEOUT_MS = 5000
 
@@ -21,6 +22,7 @@ class Ledger:
         self.floors, self.sent, self.sizes, self.keys, self.erased = {}, {}, {}, [], set()
         self.violations, self.last_error = [], ""
         self.writes = self.reads = self.failures = 0
+        self.longest_write = 0  # in seconds, of those that failed, too
         self._numbers, self._lock = itertools.count(), threading.Lock()
 
     def new_key(self, size=20, tag=""):
@@ -31,7 +33,10 @@ class Ledger:
 
     def write(self, client, key):
         number = self.sent[key] = self.sent[key] + 1
-        if not self._call(client.put, key, value_of(key, number, self.sizes[key])):
+        began = time.monotonic()
+        is_written = self._call(client.put, key, value_of(key, number, self.sizes[key]))
+        self.longest_write = max(self.longest_write, time.monotonic() - began)
+        if not is_written:
             return False
         self._raise_floor(key, number)
         self.writes += 1

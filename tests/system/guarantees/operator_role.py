@@ -5,7 +5,7 @@ import re
 from harness import Failure, check, wait_until
 
 # A command is in backticks, or ends its sentence. One with a placeholder, such as NODE, does not match.
-COMMAND = re.compile(r"artillery ((?:chain|drain)(?: [a-z0-9-]+)+)(?=[`.;,]|$)")
+COMMAND = re.compile(r"artillery (recover|(?:chain|drain|resize)(?: [a-z0-9-]+)+)(?=[`.;,]|$)")
 
 
 class Operator:

@@ -14,6 +14,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "tools"))
 
+import life_cycle  # noqa: E402, F401 (it adds scenarios)
 from cell import Cell  # noqa: E402
 from configurations import CONFIGURATIONS  # noqa: E402
 from harness import Processes, run, skip  # noqa: E402

@@ -20,6 +20,8 @@ def scenario(function):
 def reason_to_omit(name, configuration):
     if name == "table-lost" and not configuration.chains:
         return "one chain has no table of views; majority-lost covers its voters"
+    if name == "majority-returns" and configuration.etcd:
+        return "the nodes do not vote; table-lost covers etcd"
     return None
 
 
@@ -177,7 +179,8 @@ def disk_lost(cell):
         head.wipe()
         cell.continues_without(head, *others)
         head.start()
-        cell.operator.sees("voter_missing", "nodes_absent", at=others[0])
+        if cell.configuration.chains:  # with one chain, the new node takes replica and vote at once
+            cell.operator.sees("nodes_absent", at=others[0])
         cell.operator.sees_health(follows_advice=True)
         others[0].kill()  # the new node must be a full member
         cell.continues_without(others[0], others[1], head)

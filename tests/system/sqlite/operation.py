@@ -51,7 +51,7 @@ def replace(lost, other):
     lost.directory = lost.directory.with_name("d")
     lost.start()
     new = status(lost)["id"]
-    wait_until("a warning advises a command", lambda: "artillery chain replace" in " ".join(status(other)["warnings"]))
+    wait_until("the new node is a replica", lambda: new in {one["id"] for one in status(other)["chain"]["replicas"]})
     at(other, "chain", "replace", old[:8], new[:8])
     wait_until("the vote has moved",
                lambda: {old, new} & {one["id"] for one in status(other)["chain"]["voters"]} == {new})

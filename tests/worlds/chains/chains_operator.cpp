@@ -68,8 +68,7 @@ bool chains_operator::follow_advice(bool are_all_up) {
 
 bool chains_operator::is_root_lost() const {
   const auto advises_rebuild = [](const machine& at) {
-    return at.process != nullptr &&
-           at.process->status().chain_remark.find("`artillery chain rebuild`") != std::string::npos;
+    return at.process != nullptr && at.process->status().chain_remark.find("`artillery recover`") != std::string::npos;
   };
   return !site_.cluster.checks().must_return_by_itself() &&
          std::ranges::any_of(site_.cluster.machines(), advises_rebuild);

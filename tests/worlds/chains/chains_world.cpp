@@ -66,6 +66,8 @@ constexpr std::array chains_steps{"starts",
                                   "rebuilds_interrupted",
                                   "tables_rebuilt",
                                   "halts",
+                                  "life_episodes",
+                                  "lossy_spells",
                                   "rests",
                                   "healthy_ends"};
 
@@ -97,6 +99,23 @@ public:
   }
 
   run_result run() {
+    std::uint64_t choices = 0;
+    if (swarm_.life) {
+      std::vector<const node_load*> loads;
+      for (const node_load& each : loads_) loads.push_back(&each);
+      life_.emplace(world_, cluster_, std::move(loads)).stage(*swarm_.life);
+    } else {
+      choices = stage_year();
+    }
+    cluster_.checks().finish();
+    for (node_checks& each : cluster_.checks_of_chains()) each.finish();
+    for (machine& each : cluster_.machines()) cluster_.kill(each, false);
+    return {world_.trace_hash(), violations(), counters(), choices};
+  }
+
+private:
+  /// Returns how many events there were to choose from.
+  std::uint64_t stage_year() {
     start_all();
     detail::random random = random_for("stages");
     // Some events meet the founding.
@@ -113,13 +132,9 @@ public:
     if (goes_on() && !swarm_.loses_table && cluster_.count_of("rests") != 0)
       check_findings_end(world_, cluster_, [this](const finding& each) { return stays_true(each); });
     if (violations().empty()) rebuild_table();
-    cluster_.checks().finish();
-    for (node_checks& each : cluster_.checks_of_chains()) each.finish();
-    for (machine& each : cluster_.machines()) cluster_.kill(each, false);
-    return {world_.trace_hash(), violations(), counters(), choices};
+    return choices;
   }
 
-private:
   [[nodiscard]] detail::random random_for(const std::string& name) const {
     return detail::random{world_.seed_for(name)};
   }
@@ -305,7 +320,23 @@ private:
   table_loss loss_;
   std::deque<node_load> loads_;  ///< by chain
   std::deque<node_lock_user> lock_users_;
+  std::optional<life_story> life_;
 };
+
+/// One seed of sixteen has an episode, and all from 2,000,000 to 2,999,999.
+std::optional<chains_swarm> life_chains_of(std::uint64_t seed) {
+  const bool is_in_range = seed / 1'000'000 == 2;
+  if (seed % 16 != 9 && !is_in_range) return std::nullopt;
+  chains_swarm swarm;
+  swarm.life = static_cast<life_episode>((is_in_range ? seed : seed / 16) % life_episodes_of_many_chains);
+  swarm.nodes = nodes_of(*swarm.life);
+  swarm.chains.count = 3;
+  swarm.chains.copies = 3;
+  swarm.chains.lease = 300ms;
+  swarm.chains.replace_after = 20s;
+  for (node_config& each : swarm.nodes) each.chains = {swarm.chains.count, true, nullptr};
+  return swarm;
+}
 
 /// These scenarios take the place of other seeds, and have few chains. So they add no CPU time.
 void choose_scenario(std::uint64_t seed, const run_options& options, chains_swarm& swarm) {
@@ -338,6 +369,8 @@ void choose_scenario(std::uint64_t seed, const run_options& options, chains_swar
 }  // namespace
 
 chains_swarm chains_swarm_of(std::uint64_t seed, const run_options& options) {
+  const bool has_life = !options.nodes && !options.time && options.has(fault_family::disk);
+  if (auto life = life_chains_of(seed); life && has_life) return *std::move(life);
   detail::random random = detail::random{seed}.fork("chains");
   const auto draw = [&random](std::uint64_t low, std::uint64_t high) {
     return static_cast<std::size_t>(random.between(low, high));

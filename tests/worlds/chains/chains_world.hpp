@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "artillery/chains/types.hpp"
@@ -9,6 +10,7 @@
 #include "artillery/sim/faults.hpp"
 #include "sim/run_options.hpp"
 #include "sim/run_result.hpp"
+#include "worlds/nodes/life_story.hpp"
 
 namespace artillery::sim {
 
@@ -26,6 +28,7 @@ struct chains_swarm {
   bool loses_chain = false;  ///< see `chain_loss`
   duration time{};           ///< in which events begin
   chains_scenario scenario = chains_scenario::year;
+  std::optional<life_episode> life;  ///< takes the place of the scenario
 };
 
 [[nodiscard]] chains_swarm chains_swarm_of(std::uint64_t seed, const run_options& options);

@@ -64,7 +64,8 @@ bool table_rebuild::lose_root() {
       std::erase_if(voters, [&](const machine* each) { return !detail::lists_node(root.voters, each->directory.id); });
   if (voters.size() < 3) return false;
   if (others == 0 || random_.chance(1, 2)) voters.pop_back();
-  // The pauses let some copies fall behind.
+  // The votes would move in a pause. The later pauses let some copies fall behind.
+  for (std::size_t i = 0; i <= root.voters.size() / 2 && i < voters.size(); ++i) site_.cluster.kill(*voters[i], true);
   for (machine* each : voters) {
     site_.cluster.kill(*each, true);
     site_.world.run_for(std::chrono::milliseconds{random_.below(3000)});
@@ -81,9 +82,7 @@ bool table_rebuild::lose_root() {
 }
 
 bool table_rebuild::is_advised() const {
-  const auto advises = [](const finding& each) {
-    return each.text().find("`artillery chain rebuild`") != std::string::npos;
-  };
+  const auto advises = [](const finding& each) { return each.text().find("`artillery recover`") != std::string::npos; };
   return std::ranges::any_of(
       running_hosts(), [&](const machine* at) { return std::ranges::any_of(at->process->health().findings, advises); });
 }

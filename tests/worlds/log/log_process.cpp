@@ -64,6 +64,12 @@ void log_process::on_committed(const logs::window_bounds& bounds, const std::opt
   if (is_flush_posted_ || !core_.defers_commits()) input({});
 }
 
+void log_process::set_resigned(bool is_resigned) {
+  chain_.is_resigned = is_resigned;
+  core_.set_chain(chain_);
+  input({});
+}
+
 void log_process::input(const log_input& what) {
   if (has_stopped_) return;
   follow_view();
@@ -140,7 +146,8 @@ bool log_process::follow_view() {
             .replicas = view.replicas,
             .replicas_min = detail::replica_config_of(node_.modules().config(), 1).replicas_min,
             .waits_for_disks = view.storage != replication::storage_mode::memory,
-            .replicas_wanted = replica.replicas_wanted()};
+            .replicas_wanted = replica.replicas_wanted(),
+            .is_resigned = chain_.is_resigned};
   core_.set_chain(chain_);
   return true;
 }

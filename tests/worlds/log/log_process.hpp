@@ -39,6 +39,7 @@ public:
   void cancel(logs::ticket request);
   /// "Not now" is `errc::busy`.
   void try_barrier(const handler& done);
+  void set_resigned(bool is_resigned);
   void end(bool loses_power) { workers_.end(loses_power); }
 
   [[nodiscard]] const logs::log_core& core() const noexcept { return core_; }

@@ -164,11 +164,6 @@ void changed_settings::write_witness() {
                                   network_effects& out) { client.write(id, what, now + witness_timeout, now, out); },
                           [this](const call_answer& answer) { is_written_ = is_written_ || !answer.error; });
     world_.run_for(witness_timeout);
-    // The founders start in the same microsecond. If two of them collide, the operator follows the advice.
-    if (former_.front()->process->status().chain_remark.find("drew the same incarnation") == std::string::npos)
-      continue;
-    for (machine* each : former_) cluster_.stop(*each);
-    for (machine* each : former_) cluster_.start(*each);
   }
   if (!is_written_) cluster_.checks().fail("the first write fails");
 }

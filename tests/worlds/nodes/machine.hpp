@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "artillery/node/types.hpp"
+#include "node/life_cycle/lineage.hpp"
 #include "node/size_record.hpp"
 #include "replication/register/voter_state.hpp"
 #include "sim/protocols/replica_disk.hpp"
@@ -34,6 +35,7 @@ struct simulated_directory {
   std::optional<replication::voter_state> vote;  ///< the file `register/voter`
   std::uint64_t genesis = 0;                     ///< the file `register/joined`
   detail::size_record size;                      ///< the file `register/size`
+  detail::lineage lineage;                       ///< the file `register/lineage`
   std::shared_ptr<replica_disk> log;             ///< the folder `chain`; null: there is none
   bool is_marked = false;                        ///< the file `chain.private`
   bool has_backup = false;                       ///< `log` is still the folder `restored`

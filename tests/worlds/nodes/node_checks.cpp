@@ -96,7 +96,7 @@ void node_checks::on_view(machine& at) {
   if (at.directory.folder_of(chain_).lacks_writes) at.directory.set_lacks_writes(chain_, false);
 }
 
-/// Versions rise from chain to chain, with the resolution that docs/reference/recovery.md states.
+/// Versions rise from chain to chain, with the resolution that docs/concepts/guarantees.md states.
 void node_checks::check_first_epoch(std::uint64_t epoch, const machine& at) {
   constexpr duration resolution = 2100ms;
   if (std::ranges::any_of(chains_, [epoch](const auto& one) { return are_of_one_chain(one.first, epoch); })) return;

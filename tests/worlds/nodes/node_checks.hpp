@@ -28,7 +28,7 @@ struct answered_call {
 
 /// What must hold in a simulation of whole nodes (docs/internals/simulating.md, "Whole nodes").
 ///
-/// A history is a range of the epochs of one chain. It ends where docs/reference/recovery.md allows that writes are
+/// A history is a range of the epochs of one chain. It ends where docs/concepts/guarantees.md allows that writes are
 /// lost.
 class node_checks {
 public:

@@ -142,6 +142,7 @@ void node_cluster::lose_vote(machine& at) {
   simulated_directory damaged = at.directory.snapshot();
   damaged.vote.reset();
   damaged.genesis = 0;
+  damaged.lineage = {};
   damaged.was_in_chain = damaged.was_in_chain && damaged.log != nullptr && damaged.log->last().seq != 0;
   replace_directory("votes_lost", at, std::move(damaged));
 }

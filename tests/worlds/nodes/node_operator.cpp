@@ -34,7 +34,7 @@ std::tuple<std::uint64_t, std::uint64_t, std::size_t> extent_of_copy(const machi
 std::vector<machine*> with_lost_data(std::vector<machine*> all) {
   std::erase_if(all, [](const machine* one) {
     if (one->config.expect == 0) return true;  // the command needs a replica
-    return !says(*one, "artillery chain restart") && !says(*one, "cannot be restarted");
+    return !says(*one, "To begin again now") && !says(*one, "cannot be restarted");
   });
   return all;
 }
@@ -45,8 +45,9 @@ bool has_later_copy(const machine& at) {
   return known.replica.last_epoch > std::max(known.replica.view.epoch, known.client_view.epoch);
 }
 
-std::vector<machine*> with_copy(std::vector<machine*> all) {
+std::vector<machine*> advised_to_force(std::vector<machine*> all) {
   std::erase_if(all, [](const machine* one) {
+    if (one->config.chains.count != 0 || says(*one, "To begin again now") || says(*one, "side whose data")) return true;
     const replication::replica_status here = one->process->status().replica;
     return !here.has_copy && (here.role == replication::role::none || here.role == replication::role::learner);
   });
@@ -65,7 +66,7 @@ std::vector<machine*> node_operator::saying(std::string_view text) const {
 }
 
 template <class Command>
-void node_operator::run_command(const std::string& step, machine& at, bool must_succeed, Command command) {
+bool node_operator::run_command(const std::string& step, machine& at, bool must_succeed, Command command) {
   cluster_.note(step, at);
   cluster_.checks().on_operator();
   const std::string advice = at.process->status().chain_remark;
@@ -76,6 +77,7 @@ void node_operator::run_command(const std::string& step, machine& at, bool must_
   world_.note("outcome: " + outcome.message(), at.index);
   if (outcome && must_succeed)
     cluster_.checks().fail(at.config.name + " refuses what it advises (" + outcome.message() + "): " + advice);
+  return !outcome;
 }
 
 void node_operator::empty_directories(const std::vector<machine*>& of) {
@@ -90,6 +92,8 @@ bool node_operator::follow_advice(bool are_all_up) {
   } else if (const auto astray = saying("restart this node"); !astray.empty()) {
     for (machine* each : astray) cluster_.kill(*each, false);
     for (machine* each : astray) cluster_.start(*each);
+  } else if (const auto stopped = saying("So this node serves nothing"); !stopped.empty()) {
+    choose_side(stopped);
   } else if (const auto foreign = saying("belongs to another chain"); !foreign.empty()) {
     empty_directories(foreign);
   } else if (const auto unused = saying("start this node with an empty directory"); !unused.empty()) {
@@ -100,9 +104,11 @@ bool node_operator::follow_advice(bool are_all_up) {
     std::erase_if(restored, [](machine* one) { return !says(*one, one->config.name + " ("); });
     if (restored.size() < 2) return false;
     empty_directories({restored.begin() + 1, restored.end()});
-  } else if (const auto alone = with_copy(saying("chain repair --force")); !alone.empty()) {
+  } else if (const auto alone = advised_to_force(saying("`artillery recover`")); !alone.empty()) {
+    if (uses_recover()) return recover("forces", are_all_up);
     run_command("forces", *alone.front(), are_all_up, [](node_process& node, auto done) { node.force(true, done); });
   } else if (auto lost = with_lost_data(saying("")); !lost.empty()) {
+    if (uses_recover() && lost.front()->config.chains.count == 0) return recover("chain_restarts", are_all_up);
     while (lost.size() > 1 && has_later_copy(*lost.front())) lost.erase(lost.begin());
     cluster_.checks().on_restart_command(*lost.front());
     run_command("chain_restarts", *lost.front(), are_all_up,
@@ -115,6 +121,38 @@ bool node_operator::follow_advice(bool are_all_up) {
     return replace_voter();
   }
   return true;
+}
+
+/// The other half of the runs keep the released commands under test.
+bool node_operator::uses_recover() const {
+  return world_.seed_for("verbs") % 2 == 0;
+}
+
+/// Tries each node, from the least complete copy on. All but one must refuse.
+bool node_operator::recover(const std::string& step, bool must_succeed) {
+  std::vector<machine*> all = saying("");
+  std::ranges::reverse(all);
+  const std::string advice = all.back()->process->status().chain_remark;
+  cluster_.note(step, *all.back());
+  const bool is_done = std::ranges::any_of(all, [&](machine* at) {
+    if (at->process == nullptr || !says(*at, "`artillery recover`")) return false;
+    if (says(*at, "To begin again now")) cluster_.checks().on_restart_command(*at);
+    return run_command("recoveries", *at, false, [](node_process& node, auto done) { node.recover(done); });
+  });
+  if (!is_done && must_succeed) cluster_.checks().fail("all nodes refuse the recovery that they advise: " + advice);
+  return true;
+}
+
+/// Keeps either side. The nodes of the other one that cannot set their writes aside need empty directories.
+void node_operator::choose_side(const std::vector<machine*>& stopped) {
+  const auto command = [](node_process& node, auto done) { node.recover(done); };
+  std::vector<machine*> serving = saying("at the side whose data you keep");
+  if (serving.empty() || (cluster_.count_of("sides_chosen") == 0 && world_.seed_for("side") % 2 == 0)) {
+    if (serving.empty() && !saying("start this node with an empty directory").empty())
+      return empty_directories(saying("start this node with an empty directory"));
+    serving = stopped;
+  }
+  run_command("sides_chosen", *serving.front(), false, command);
 }
 
 bool node_operator::keep_one_chain() {

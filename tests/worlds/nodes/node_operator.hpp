@@ -24,9 +24,12 @@ public:
 private:
   /// Returns the running nodes whose status has this text, the one with the most complete copy first.
   [[nodiscard]] std::vector<machine*> saying(std::string_view text) const;
+  [[nodiscard]] bool uses_recover() const;
+  bool recover(const std::string& step, bool must_succeed);
+  void choose_side(const std::vector<machine*>& stopped);
   void empty_directories(const std::vector<machine*>& of);
   template <class Command>
-  void run_command(const std::string& step, machine& at, bool must_succeed, Command command);
+  bool run_command(const std::string& step, machine& at, bool must_succeed, Command command);
 
   world& world_;
   node_cluster& cluster_;

@@ -197,6 +197,11 @@ void node_process::resize(std::size_t size, const resize_options& how, result_ha
   update_soon();
 }
 
+void node_process::recover(result_handler done) {
+  core_.recover({expect_result(std::move(done)), {.is_confirmed = true}}, modules_.now());
+  update_soon();
+}
+
 void node_process::revive_root() {
   core_.revive_root();
   update_soon();
@@ -268,6 +273,18 @@ void node_process::perform(const action::cancel_retire& /*what*/) {
   modules_.with_replica([at = machine_.at(machine::port::replica)](replication::core& replica, const step_context&) {
     replica.stay(at);
   });
+}
+
+void node_process::perform(const action::forget_view& /*what*/) {
+  modules_.with_replica([](replication::core& replica, const step_context& step) { replica.forget_view(step); });
+}
+
+void node_process::perform(const action::rename_replica& /*what*/) {
+  modules_.with_replica([](replication::core& replica, const step_context& step) { replica.rename(step); });
+}
+
+void node_process::perform(const action::resign& what) {
+  if (log_) log_->set_resigned(what.resigns);
 }
 
 void node_process::perform(const action::change_view& what) {

@@ -60,6 +60,7 @@ public:
   void replace(const node_id& gone, const node_id& by, result_handler done);
   void resize(std::size_t size, const resize_options& how, result_handler done);
   void restart_chain(result_handler done);
+  void recover(result_handler done);
   void revive_root();
   [[nodiscard]] const detail::root_state& root() const noexcept { return core_.root(); }
 
@@ -81,6 +82,9 @@ private:
   void perform(const detail::action::hint& what);
   void perform(const detail::action::retire& what);
   void perform(const detail::action::cancel_retire& what);
+  void perform(const detail::action::forget_view& what);
+  void perform(const detail::action::rename_replica& what);
+  void perform(const detail::action::resign& what);
   void perform(const detail::action::found_private_register& what);
   void perform(const detail::action::share_register& what) { modules_.share_register(reply_to(what.reply)); }
   void perform(const detail::action::change_view& what);
@@ -94,6 +98,7 @@ private:
   void perform(const detail::action::force_from_copy& what);
   void perform(const detail::action::leave_register& what);
   void perform(const detail::action::store_genesis& what);
+  void perform(const detail::action::store_lineage& what) { machine_.directory.lineage = what.known; }
   void perform(const detail::action::start_client& what);
   void perform(const detail::action::move_client& what);
   void perform(const detail::action::bind_client& what);

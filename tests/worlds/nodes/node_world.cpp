@@ -59,6 +59,9 @@ constexpr std::array counted_steps{"starts",
                                    "databases_swapped",
                                    "logs_moved_away",
                                    "logs_lost",
+                                   "life_episodes",
+                                   "lossy_spells",
+                                   "sides_chosen",
                                    "healthy_ends"};
 
 class nodes_run {
@@ -80,6 +83,21 @@ public:
   }
 
   run_result run() {
+    std::uint64_t choices = 0;
+    if (swarm_.life) {
+      life_.emplace(world_, cluster_, std::vector<const node_load*>{&load_}).stage(*swarm_.life);
+    } else {
+      choices = stage_year();
+    }
+    cluster_.checks().finish();
+    cluster_.checks_of_log().finish();
+    for (machine& each : cluster_.machines()) cluster_.kill(each, false);
+    return {world_.trace_hash(), cluster_.checks().violations(), counters(), choices};
+  }
+
+private:
+  /// Returns how many events there were to choose from.
+  std::uint64_t stage_year() {
     if (swarm_.growth)
       growth_.emplace(world_, cluster_, *swarm_.growth, detail::random{world_.seed_for("growth")}).stage();
     if (swarm_.sizes) {
@@ -103,13 +121,9 @@ public:
     if (cluster_.checks().violations().empty()) log_.settle([this] { check_service(); });
     if (cluster_.checks().violations().empty() && !swarm_.has_damage && swarm_.log.empty()) stage_slowness();
     if (cluster_.checks().violations().empty() && has_whole_logs()) check_end();
-    cluster_.checks().finish();
-    cluster_.checks_of_log().finish();
-    for (machine& each : cluster_.machines()) cluster_.kill(each, false);
-    return {world_.trace_hash(), cluster_.checks().violations(), counters(), choices};
+    return choices;
   }
 
-private:
   void start_all() {
     for (machine& each : cluster_.machines()) cluster_.start(each);
   }
@@ -245,6 +259,7 @@ private:
   log_year log_;
   std::optional<changed_settings> growth_;
   std::optional<size_story> story_;
+  std::optional<life_story> life_;
   std::deque<node_lock_user> lock_users_;
 };
 
@@ -269,6 +284,17 @@ std::vector<log_settings> draw_logs(std::uint64_t seed, const std::vector<node_c
   return all;
 }
 
+/// Two seeds of forty have an episode, and all from 2,000,000 to 2,999,999.
+std::optional<nodes_swarm> life_swarm_of(std::uint64_t seed) {
+  const bool is_in_range = seed / 1'000'000 == 2;
+  if (seed % 40 != 4 && seed % 40 != 8 && !is_in_range) return std::nullopt;
+  nodes_swarm swarm;
+  swarm.life = static_cast<life_episode>((is_in_range ? seed : seed / 40 * 2 + seed % 40 / 8) % life_episodes);
+  swarm.nodes = nodes_of(*swarm.life);
+  if (swarm.life >= life_episode::growth_of_log) swarm.log = draw_logs(seed, swarm.nodes);
+  return swarm;
+}
+
 /// One seed of six with a shared chain requires several copies.
 void draw_replicas_min(std::uint64_t seed, std::vector<node_config>& nodes) {
   detail::random random = detail::random{seed}.fork("copies");
@@ -280,6 +306,8 @@ void draw_replicas_min(std::uint64_t seed, std::vector<node_config>& nodes) {
 }  // namespace
 
 nodes_swarm nodes_swarm_of(std::uint64_t seed, const run_options& options) {
+  const bool has_life = !options.nodes && !options.time && options.has(fault_family::disk);
+  if (auto life = life_swarm_of(seed); life && has_life) return *std::move(life);
   detail::random random = detail::random{seed}.fork("nodes");
   constexpr std::array<std::size_t, 8> expects{1, 2, 3, 3, 3, 3, 3, 5};
   std::size_t expect = expects.at(static_cast<std::size_t>(random.below(expects.size())));

@@ -10,6 +10,7 @@
 #include "sim/run_result.hpp"
 #include "worlds/log/log_site.hpp"
 #include "worlds/nodes/changed_settings.hpp"
+#include "worlds/nodes/life_story.hpp"
 #include "worlds/nodes/size_story.hpp"
 
 namespace artillery::sim {
@@ -23,6 +24,7 @@ struct nodes_swarm {
   duration time{};                    ///< in which events begin
   std::optional<growth_plan> growth;  ///< comes before the events
   std::optional<size_plan> sizes;     ///< likewise
+  std::optional<life_episode> life;   ///< takes the place of the events
 };
 
 [[nodiscard]] nodes_swarm nodes_swarm_of(std::uint64_t seed, const run_options& options);

@@ -176,6 +176,7 @@ std::uint64_t simulated_modules::time_of_day() const noexcept {
 detail::node_facts simulated_modules::facts() const {
   detail::node_facts known;
   known.stored_size = machine_.directory.size;
+  known.stored_lineage = machine_.directory.lineage;
   known.now = now();
   known.is_private = is_private_;
   known.time_of_day = time_of_day();

@@ -90,11 +90,11 @@ void voter_checks::on_vote(const replication::voter_state& vote) {
   std::vector<replication::member> gone = from;
   std::erase_if(gone, [&to](const auto& one) { return std::ranges::count(to, one.id, &replication::member::id) != 0; });
   if (gone.size() > 1) return cluster_.checks().fail("G2: one hand-over replaces several voters");
-  if (!gone.empty()) check_swap(gone.front(), from, to);
+  if (!gone.empty()) check_swap(gone.front(), from, vote.value);
 }
 
 void voter_checks::check_swap(const replication::member& gone, const std::vector<replication::member>& from,
-                              const std::vector<replication::member>& to) {
+                              const replication::view& next) {
   if (cluster_.count_of("voters_replaced") != ended_replacements_) return;
   const machine& first = cluster_.machines().front();
   const machine* const at = holder_of(gone);
@@ -104,11 +104,12 @@ void voter_checks::check_swap(const replication::member& gone, const std::vector
     return cluster_.checks().fail("G3: " + who + " is replaced, though replace_voters is off");
   if (at != nullptr && !zone_of(*at).empty()) {
     const std::size_t before = votes_in(zone_of(*at), from);
-    if (2 * before >= from.size() && votes_in(zone_of(*at), to) < before) return;
+    if (2 * before >= from.size() && votes_in(zone_of(*at), next.voters) < before) return;
   }
+  if (!detail::lists_node(next.replicas, gone.id.node)) return;  // a vote follows the replica
   const auto known = voters_.find(gone.id);
   if (known != voters_.end() && known->second.overdue_at + swap_takes_max < world_.now())
-    cluster_.checks().fail("G2: " + who + " is replaced, though it was not absent for replace_after");
+    cluster_.checks().fail("G2: " + who + " is replaced, though it has a replica and was not absent for replace_after");
 }
 
 }  // namespace artillery::sim

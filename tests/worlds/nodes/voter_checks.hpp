@@ -38,7 +38,7 @@ public:
 private:
   void on_vote(const replication::voter_state& vote);
   void check_swap(const replication::member& gone, const std::vector<replication::member>& from,
-                  const std::vector<replication::member>& to);
+                  const replication::view& next);
   void sample_presence();
 
   struct presence {

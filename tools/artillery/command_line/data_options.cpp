@@ -64,7 +64,7 @@ void check_table_options(const agent_options& options) {
     throw CLI::ValidationError(
         options.copies > 1 ? "--copies" : "--chains",
         "a single agent holds one copy of at most " + std::to_string(lone_chains_max) +
-            " chains: lower the number, or add --expect 3. `artillery chain resize` adds copies later");
+            " chains: lower the number, or add --expect 3. `artillery resize` adds copies later");
 }
 
 }  // namespace
@@ -78,16 +78,17 @@ void add_data_options(CLI::App& app, agent_options& options) {
       ->default_str("1");
   add_parsed_option(app, "--copies", options.copies, number_between<std::size_t>(1, artillery::node_config::expect_max),
                     "1 to " + std::to_string(artillery::node_config::expect_max),
-                    "Replicas of each of many chains, until `artillery chain resize` changes that; by default "
+                    "Replicas of each of many chains, until `artillery resize` changes that; by default "
                     "--expect, but at most 3 without --authority")
       ->type_name("N");
   add_parsed_option(
       app, "--replace-after", options.replace_after, duration_between(std::chrono::seconds{0}),
       "0s to 24h, such as 30s, 1h",
-      "Move the vote of an agent that is absent for this long, and with many chains its replicas; by default 10m")
+      "With many chains, replace the replicas of an agent that is absent for this long. Also applies to a vote that is "
+      "lost or cannot be written; by default 10m")
       ->type_name("DURATION");
   app.add_flag("--no-replace-voters", options.no_replace_voters,
-               "Move no vote because of an agent's absence or its zone; set it at all agents. Use `artillery chain "
+               "Votes do not follow replicas or zones; set it at all agents. Use `artillery chain "
                "replace` instead");
   add_authority_options(app, options.authority);
   add_parsed_option(app, "--engine", options.engine, parse_engine, "memory or rocksdb",

@@ -19,6 +19,9 @@ namespace {
 constexpr const char* program_footer = R"(Examples:
   artillery agent                              run an agent on this host, with a chain of its own
   artillery agent --name a --expect 3          run one of three agents that form a chain; call the others b and c
+  artillery resize 3 --wait                    grow or shrink the cluster while it serves
+  artillery drain db7                          move all replicas and the vote away from a node
+  artillery recover                            after a lasting outage, show how to continue with the best copy
   artillery put greeting hello                 write an object; done when every replica holds it
   artillery get greeting --raw                 read the object (linearizable), and print only its value
   artillery scan jobs/                         list objects by prefix; `artillery changes` follows them
@@ -28,8 +31,6 @@ constexpr const char* program_footer = R"(Examples:
   artillery query load --timeout 2s            send a query to all members; `artillery answer load 0.7` answers it
   artillery state put load 0.7                 share a value without a chain; `artillery state list` shows those of all
   artillery chain status                       show the replicas of the chain, in order
-  artillery chain resize 3 --wait              grow or shrink the chain while it serves
-  artillery drain db7                          with many chains (agent --chains), move all replicas away from a node
   artillery key generate shop.key              make a key, with which agents on several hosts can work together
   artillery backup shop.backup                 write all objects to a file; `artillery restore` founds a chain with it
   artillery bench                              measure throughput and latency of the chain

@@ -12,6 +12,11 @@ namespace tool {
 /// `app`, with a callback that sets `chosen`.
 #define ARTILLERY_FOR_EACH_COMMAND(X) \
   X(add_agent_command)                \
+  X(add_resize_command)               \
+  X(add_drain_command)                \
+  X(add_recover_command)              \
+  X(add_restore_command)              \
+  X(add_backup_command)               \
   X(add_config_command)               \
   X(add_reload_command)               \
   X(add_monitor_command)              \
@@ -35,7 +40,6 @@ namespace tool {
   X(add_state_command)                \
   X(add_owners_command)               \
   X(add_chain_command)                \
-  X(add_drain_command)                \
   X(add_key_command)                  \
   X(add_get_command)                  \
   X(add_put_command)                  \
@@ -47,8 +51,6 @@ namespace tool {
   X(add_add_command)                  \
   X(add_append_command)               \
   X(add_lock_command)                 \
-  X(add_backup_command)               \
-  X(add_restore_command)              \
   X(add_bench_command)                \
   X(add_discover_command)             \
   X(add_announce_command)             \

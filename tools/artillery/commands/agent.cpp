@@ -233,7 +233,7 @@ void add_behaviour(CLI::App& app, agent_options& options, bool& preset_given) {
   add_parsed_option(app, "--expect", options.expect, parse_expect,
                     "0 to " + std::to_string(artillery::node_config::expect_max),
                     "Number of agents that form the chain, the same at each; 1: a chain of this agent alone; 0: never "
-                    "a replica. `artillery chain resize` changes the size later")
+                    "a replica. `artillery resize` changes the size later")
       ->type_name("N")
       ->default_str("1");
   app.add_flag("--no-chain", options.no_chain, "With --expect 0: the cluster has no chain, and is healthy without one");

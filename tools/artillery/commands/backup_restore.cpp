@@ -167,7 +167,8 @@ Examples:
 
 void add_restore_command(CLI::App& app, std::optional<command>& chosen) {
   auto options = std::make_shared<restore_options>();
-  CLI::App* restore = app.add_subcommand("restore", "Bootstrap a new chain with a backup, or check a backup");
+  CLI::App* restore =
+      app.add_subcommand("restore", "Continue a lost cluster or chain with a backup, or check a backup");
   restore->footer(
       R"(Prepares the directory of one agent, which then bootstraps a new chain with the data of the backup. Restore
 on one host only: the other agents start with empty directories, and copy the data. No agent may run in the directory,
@@ -175,13 +176,14 @@ and the old chain may not run in the same cluster.
 
 For many chains, FILE is the folder with all their files. --chains divides them into more. With --part, several
 hosts each restore a share; one takes at most 16 chains. Start the restored agents first. If only one chain is
-lost, use `artillery chain restore`.
+lost, use --chain at a running agent.
 
 Examples:
   artillery restore shop.backup --dir /var/lib/artillery
   artillery agent --name a --expect 3 --dir /var/lib/artillery       likewise b and c, with empty directories
   zstd -dc shop.backup.zst | artillery restore - --dir /var/lib/artillery
   artillery restore monday --chains 12 --part 1/3 --dir /var/lib/artillery
+  artillery restore monday --chain 2 --yes
   artillery restore shop.backup --check                              check the file, and show what is in it)");
   restore->add_option("FILE", options->file, "The backup; - reads it from standard input")
       ->type_name("FILE")
@@ -201,10 +203,15 @@ Examples:
           "The share of the chains that this host restores, such as 2/3")
       ->type_name("K/N")
       ->excludes(check);
-  add_format_option(*restore, options->format);
-  restore->callback([options, directory, check, &chosen] {
-    if (directory->empty() && check->empty()) throw CLI::RequiredError("--dir (or --check)");
-    chosen = make_command<run_restore>(*options);
+  auto of_one = std::make_shared<chain_restore_options>();
+  const CLI::Option* chain =
+      add_chain_restore_options(*restore, *of_one)->excludes(directory, check, "--chains", "--part");
+  restore->callback([options, of_one, directory, check, chain, &chosen] {
+    if (directory->empty() && check->empty() && chain->empty())
+      throw CLI::RequiredError("--dir (or --check, or --chain)");
+    of_one->file = options->file;
+    options->format = of_one->common.format;
+    chosen = chain->empty() ? make_command<run_restore>(*options) : make_command<run_chain_restore>(*of_one);
   });
 }
 

@@ -28,8 +28,21 @@ struct backup_options {
   std::string engine_directory;  ///< empty: where an agent keeps its engine
 };
 
+/// Continues one lost chain with a backup.
+struct chain_restore_options {
+  common_options common;
+  std::string file;  ///< or a folder; `-`: standard input
+  std::size_t chain = 0;
+  bool confirmed = false;
+  bool other_cluster = false;
+  bool older_copy = false;
+};
+
 /// Runs `backup --dir`.
 [[nodiscard]] exit_code back_up_without_agent(const backup_options& options, const std::string& directory);
+[[nodiscard]] exit_code run_chain_restore(const chain_restore_options& options);
+/// Adds all options except the file. Returns `--chain`.
+CLI::Option* add_chain_restore_options(CLI::App& restore, chain_restore_options& options);
 /// Adds the subcommand `restore` to the command `chain`.
 void add_chain_restore_command(CLI::App& chain, std::optional<command>& chosen);
 

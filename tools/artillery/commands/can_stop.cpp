@@ -24,31 +24,9 @@ struct can_stop_options {
 constexpr artillery::duration answers_wait = std::chrono::seconds{1};
 
 struct stop_answer {
-  std::string missing;    ///< why no agent should be stopped; empty if one can be stopped
-  std::string votes;      ///< which votes are lost when their agents stop; empty if none are
-  bool is_spare = false;  ///< the chain does not need the agent that was asked
+  std::string missing;  ///< why no agent should be stopped; empty if one can be stopped
+  std::string votes;    ///< which votes are lost when their agents stop; empty if none are
 };
-
-/// Whether the agent has no replica and no vote in a healthy, settled cluster. Otherwise a repair may need it.
-bool is_unneeded_spare(const json& status) {
-  const auto has = [](const json& parent, const char* list, const auto& matches) {
-    const json all = parent.value(list, json::array());
-    return std::any_of(all.begin(), all.end(), matches);
-  };
-  const auto is_own = [&status](const json& node) { return node.at("id") == status.at("id"); };
-  const auto is_own_and_drained = [&is_own](const json& node) {
-    return is_own(node) && node.value("draining", false) && node.value("replicas", 0) == 0;
-  };
-  const auto is_obstacle = [](const json& found) {
-    return found.value("forbids_stop", false) && output::field_text(found, "code") != "stop_unsafe";
-  };
-  if (!status.value("healthy", false) || !output::field_text(status, "pending_changes").empty() ||
-      has(status, "findings", is_obstacle))
-    return false;
-  const json& chain = status.at("chain");
-  if (has(chain, "replicas", is_own) || has(chain, "learners", is_own) || has(chain, "voters", is_own)) return false;
-  return status.contains("chains") ? has(status.at("chains"), "nodes", is_own_and_drained) : chain.contains("replicas");
-}
 
 stop_answer ask(control::client& agent, const can_stop_options& options) {
   const json status = agent.request({{"op", "status"}}, options.common.timeout).head;
@@ -58,8 +36,7 @@ stop_answer ask(control::client& agent, const can_stop_options& options) {
                   "is none, check that `artillery chain status` lists all agents as head, middle or tail"};
   const artillery::duration wait = std::min<artillery::duration>(options.common.timeout, answers_wait);
   return {.missing = output::field_text(agent.request({{"op", "can_stop"}}, wait).head, "missing"),
-          .votes = output::field_text(status, "vote_remark"),
-          .is_spare = is_unneeded_spare(status)};
+          .votes = output::field_text(status, "vote_remark")};
 }
 
 exit_code run_can_stop(const can_stop_options& options) {
@@ -73,17 +50,15 @@ exit_code run_can_stop(const can_stop_options& options) {
     while (!(answer = ask(agent, options)).missing.empty() && artillery::clock::now() < deadline)
       events.wait_for_news(deadline);
   }
-  const auto& [missing, votes, is_spare] = answer;
+  const auto& [missing, votes] = answer;
   const bool can_stop = missing.empty();
   const std::string yes =
       "any one agent of the chain can be stopped" + (votes.empty() ? "" : ", but " + output::printable(votes)) + "\n";
   output::print(options.common.format, {{"can_stop", can_stop}, {"missing", missing}, {"vote_remark", votes}},
                 can_stop ? yes : "");
   if (can_stop) return exit_code::done;
-  const char* verdict =
-      is_spare ? "this agent has no replica and no vote, so it can be stopped. Do not stop a replica or voter now: "
-               : "do not stop any agent now: ";
-  throw failure{options.wait ? exit_code::timed_out : exit_code::failed, verdict + output::printable(missing)};
+  throw failure{options.wait ? exit_code::timed_out : exit_code::failed,
+                "do not stop any agent now: " + output::printable(missing)};
 }
 
 }  // namespace

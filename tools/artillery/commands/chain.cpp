@@ -137,13 +137,13 @@ The new chain begins with the data that this agent holds, and nothing else. What
   One that the chain had removed before may lack many, and may not know that it was removed. So choose an agent that
   was a replica until the end. The last line below says how far the copies of the running agents reach.
 - Writes that other agents of the lost chain accept from now on. If they still run, cut off by a network failure,
-  they continue as a chain of their own, and clients there read and write its data.
+  they continue as a chain of their own until they reach this agent, and clients there read and write its data.
 
 First make sure that the other agents do not merely lack the cluster's key. `artillery status` shows that, and
 `artillery key install FILE` corrects it: then nothing is lost.
-Before: stop all other agents that were voters or replicas of the lost chain, for good.
-After: start them again only with empty directories (move the directory of --dir away). Then they join and get a copy
-of the data. `artillery backup FILE --dir DIRECTORY` rescues what an old directory holds.
+The other agents of the lost chain join the new one when they reach it, and set aside the writes that it lacks. Agents
+up to release 0.4 do not: stop them for good, and start them again only with empty directories.
+`artillery backup FILE --dir DIRECTORY` rescues what an old directory holds.
 Until others join, this agent is the only voter: while it is down, the chain cannot change. Start it with --dir.
 Nothing is done while a majority of the voters answers, or if another agent answers that it has a more complete copy.
 Agents that are down may have one: start those that you can first.
@@ -345,7 +345,7 @@ void require_only_chain(const chain_options& options) {
   if (!agent.request({{"op", "status"}}, options.common.timeout).head.contains("chains")) return;
   throw failure{exit_code::failed,
                 "name the chain that has lost its data: add --chain INDEX. `artillery chain status` lists the chains. "
-                "If the root is lost, run `artillery chain rebuild`"};
+                "If the root is lost, run `artillery recover`"};
 }
 
 exit_code restart(const chain_options& options) {
@@ -388,9 +388,9 @@ exit_code run_chain(const chain_options& options) {
 }
 
 constexpr const char* chain_footer =
-    R"(A chain repairs itself: it drops a replica that failed, and a returning or spare node takes its place. The
-vote of a lost node follows after the agent's --replace-after. These commands are for other changes. NODE is a member's
-name, its id, or the first 4 or more digits of the id.
+    R"(A chain repairs itself: it drops a replica that failed, and a returning or spare node takes its place and its
+vote. Prefer `artillery resize`, `drain`, `recover` and `restore`; these commands take their single steps. NODE is a
+member's name, its id, or the first 4 or more digits of the id.
 
 With many chains, `status`, `resize` and `wait` cover them all, and `restart` needs --chain. The other commands change
 the root, which holds the views. `artillery drain` empties a node. `rebuild` replaces a lost root or table of views.
@@ -400,7 +400,7 @@ Examples:
   artillery chain resize 3 --wait   grow or shrink to three replicas and voters
   artillery chain remove b          take b out of service; it stays out until it is added again
   artillery chain add b
-  artillery chain replace b d       d takes the replica and the vote of b now
+  artillery chain replace b d       d takes the replica and the vote of b, which becomes a spare
   artillery chain repair            look for failed replicas at once, and readmit nodes that failed repeatedly
   artillery chain restart           for a chain that lost all complete copies of its data: show what is lost;
                                     with --yes begin the chain again at this agent

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "artillery/node/types.hpp"
+#include "command_line/program.hpp"
 #include "command_line/shared_options.hpp"
 #include "control/client.hpp"
 #include "control/reply.hpp"
@@ -119,9 +120,9 @@ The command is idempotent, and replaces an unfinished resize. After --timeout, i
 continues.
 
 Examples:
-  artillery chain resize 3 --wait
-  artillery chain resize 1 --keep a --wait
-  artillery chain resize 3 --root 5           with many chains: three copies of the data, and five voters)");
+  artillery resize 3 --wait
+  artillery resize 1 --keep a --wait
+  artillery resize 3 --root 5           with many chains: three copies of the data, and five voters)");
   const auto parse = number_between<std::size_t>(1, artillery::node_config::expect_max);
   const std::string range = "1 to " + std::to_string(artillery::node_config::expect_max);
   add_parsed_option(*resize, "N", options->size, parse, range, "The new size, " + range)
@@ -159,6 +160,10 @@ void add_chain_wait(CLI::App& chain, std::optional<command>& chosen) {
 }
 
 }  // namespace
+
+void add_resize_command(CLI::App& app, std::optional<command>& chosen) {
+  add_chain_resize(app, chosen);
+}
 
 void add_chain_resize_commands(CLI::App& chain, std::optional<command>& chosen) {
   add_chain_resize(chain, chosen);

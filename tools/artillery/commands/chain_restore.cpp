@@ -13,16 +13,6 @@ namespace tool {
 
 namespace {
 
-/// Continues one lost chain with a backup.
-struct chain_restore_options {
-  common_options common;
-  std::string file;  ///< or a folder; `-`: standard input
-  std::size_t chain = 0;
-  bool confirmed = false;
-  bool other_cluster = false;
-  bool older_copy = false;
-};
-
 /// Sends the pieces of the file as the agent requests them. Returns its last reply.
 nlohmann::json send_chain_backup(const chain_restore_options& options, const std::string& path) {
   const auto unreadable = [&path] {
@@ -58,6 +48,8 @@ nlohmann::json send_chain_backup(const chain_restore_options& options, const std
   return std::move(reply.head);
 }
 
+}  // namespace
+
 exit_code run_chain_restore(const chain_restore_options& options) {
   std::string path = options.file == "-" ? "/dev/stdin" : options.file;
   if (std::error_code ignored; std::filesystem::is_directory(path, ignored)) path = backup_file_of(path, options.chain);
@@ -78,11 +70,28 @@ exit_code run_chain_restore(const chain_restore_options& options) {
   return exit_code::done;
 }
 
-}  // namespace
+CLI::Option* add_chain_restore_options(CLI::App& restore, chain_restore_options& options) {
+  options.common.timeout = std::chrono::minutes{1};
+  CLI::Option* chain =
+      restore
+          .add_option("--chain", options.chain, "The lost one of many chains, as `artillery chain status` lists them")
+          ->type_name("INDEX")
+          ->check(CLI::Range(std::size_t{0}, artillery::replication::chains_max - 1).description(""));
+  restore.add_flag("--yes", options.confirmed, "Restore the chain. Without --yes only checks, and exits with code 8")
+      ->needs(chain);
+  restore
+      .add_flag("--other-cluster", options.other_cluster,
+                "Accept a backup of another cluster, or from before a restore of all chains or a rebuild of the table")
+      ->needs(chain);
+  restore.add_flag("--older-copy", options.older_copy, "Accept the backup although a running agent has later writes")
+      ->needs(chain);
+  add_timeout_option(restore, options.common);
+  add_common_options(restore, options.common);
+  return chain;
+}
 
 void add_chain_restore_command(CLI::App& chain, std::optional<command>& chosen) {
   auto options = std::make_shared<chain_restore_options>();
-  options->common.timeout = std::chrono::minutes{1};
   CLI::App* restore =
       chain.add_subcommand("restore", "Continue one of many chains with a backup after all its copies were lost");
   restore->footer(R"(Run it at any agent that keeps replicas on a disk. The other chains continue to serve.
@@ -93,17 +102,7 @@ Examples:
   restore->add_option("FILE", options->file, "The chain's backup, or the folder with it; - reads standard input")
       ->type_name("FILE")
       ->required();
-  restore->add_option("--chain", options->chain, "Which chain, as `artillery chain status` lists them")
-      ->type_name("INDEX")
-      ->check(CLI::Range(std::size_t{0}, artillery::replication::chains_max - 1).description(""))
-      ->required();
-  restore->add_flag("--yes", options->confirmed, "Restore the chain. Without --yes only checks, and exits with code 8");
-  restore->add_flag(
-      "--other-cluster", options->other_cluster,
-      "Accept a backup of another cluster, or from before a restore of all chains or a rebuild of the table");
-  restore->add_flag("--older-copy", options->older_copy, "Accept the backup although a running agent has later writes");
-  add_timeout_option(*restore, options->common);
-  add_common_options(*restore, options->common);
+  add_chain_restore_options(*restore, *options)->required();
   restore->callback([options, &chosen] { chosen = make_command<run_chain_restore>(*options); });
 }
 

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <utility>
 
 #include "command_line/program.hpp"
 #include "command_line/shared_options.hpp"
@@ -16,7 +17,7 @@ using nlohmann::json;
 using output::field_text;
 
 /// Moves all replicas away from a node.
-struct drain_options {
+struct drain_command_options {
   common_options common;
   std::string node;  ///< a name, an id, or the start of an id; empty: the agent's own
   bool undoes = false;
@@ -33,6 +34,7 @@ struct drain_progress {
   bool is_draining = true;
   bool votes = false;
   bool holds_root = false;
+  bool has_root = true;
   bool moves_votes = false;    ///< false for agents up to 0.3
   bool has_successor = false;  ///< another node can take its place in the root
   std::string obstacle{};      ///< the agent's first remark, warning or pending change
@@ -48,12 +50,24 @@ bool root_lists(const json& status, const char* list, const std::string& id) {
   return std::any_of(nodes.begin(), nodes.end(), [&id](const json& each) { return field_text(each, "id") == id; });
 }
 
+/// The agent has checked that a successor exists.
+drain_progress progress_in_only_chain(drain_progress found, const json& status, const std::string& id) {
+  const json drained = status.at("chain").value("drained", json::array());
+  found.is_draining = std::find(drained.begin(), drained.end(), id) != drained.end();
+  found.replicas = std::exchange(found.holds_root, false) ? 1 : 0;
+  found.moves_votes = found.has_successor = true;
+  found.has_root = false;
+  found.obstacle = field_text(status, "pending_changes");
+  return found;
+}
+
 drain_progress ask_progress(control::client& agent, const std::string& id) {
   const json status = agent.request({{"op", "status"}}, drain_request_timeout).head;
-  const json& chains = status.at("chains");
   drain_progress found{id.substr(0, 8)};
   found.votes = root_lists(status, "voters", id);
   found.holds_root = root_lists(status, "replicas", id);
+  if (!status.contains("chains")) return progress_in_only_chain(std::move(found), status, id);
+  const json& chains = status.at("chains");
   found.moves_votes = status.contains("root_size");
   const char* place = found.votes ? "voters" : "replicas";
   found.has_successor =
@@ -76,7 +90,9 @@ drain_progress ask_progress(control::client& agent, const std::string& id) {
 
 std::string holding_text(const drain_progress& now) {
   if (now.replicas == 0)
-    return now.name + (now.votes ? " still votes in the root" : " still holds a replica of the root");
+    return now.name + (!now.has_root ? " still votes"
+                       : now.votes   ? " still votes in the root"
+                                     : " still holds a replica of the root");
   return now.name + " still holds " + std::to_string(now.replicas) + (now.replicas == 1 ? " replica" : " replicas");
 }
 
@@ -103,15 +119,18 @@ std::string outcome_text(const drain_progress& now) {
     return text + ". Before you remove it for good, run `artillery chain replace " + now.name + " OTHER`\n";
   return text +
          ", since no other node can take its place. Before you remove it for good, start another node, or shrink the "
-         "root with `artillery chain resize`\n";
+         "root with `artillery resize`\n";
 }
 
-exit_code run_drain(const drain_options& options) {
+exit_code run_drain(const drain_command_options& options) {
   const artillery::time_point deadline = artillery::clock::now() + options.common.timeout;
   control::client agent{options.common.socket_path()};
+  // With one chain, the reply follows the copy at the successor.
+  const bool has_many = agent.request({{"op", "status"}}, drain_request_timeout).head.contains("chains");
+  const artillery::duration patience = has_many ? drain_request_timeout : options.common.timeout;
   json request{{"op", "drain"}, {"undo", options.undoes}};
   if (!options.node.empty()) request["node"] = options.node;
-  const std::string id = field_text(agent.request(std::move(request), drain_request_timeout).head, "id");
+  const std::string id = field_text(agent.request(std::move(request), patience).head, "id");
   const drain_progress now =
       options.undoes || options.does_not_wait ? ask_progress(agent, id) : wait_until_empty(agent, id, deadline);
   output::print(options.common.format,
@@ -123,12 +142,13 @@ exit_code run_drain(const drain_options& options) {
 }  // namespace
 
 void add_drain_command(CLI::App& app, std::optional<command>& chosen) {
-  auto options = std::make_shared<drain_options>();
-  CLI::App* drain = app.add_subcommand("drain", "With many chains, move all replicas and the vote away from a node");
+  auto options = std::make_shared<drain_command_options>();
+  CLI::App* drain = app.add_subcommand("drain", "Move all replicas and the vote away from a node");
   drain->footer(
       R"(The node gets no new replicas until --undo, also after a restart. A node that is absent is replaced at once. The
 command waits until the node holds no replica and no vote. If that takes longer than --timeout, the exit code is 4 and
-the drain goes on. If no other node can take the vote, the node keeps it, and the command says so.
+the drain goes on; with one chain, repeat the command. It is refused if too few nodes would remain. If no other node
+can take a vote in the root, the node keeps it, and the command says so.
 
 Examples:
   artillery drain && artillery leave        remove this agent from the cluster
@@ -136,7 +156,8 @@ Examples:
   artillery drain db7 --undo)");
   drain->add_option("NODE", options->node, "The node; by default that of the agent")->type_name("NAME|ID");
   drain->add_flag("--undo", options->undoes, "Let the node take replicas again");
-  drain->add_flag("--no-wait", options->does_not_wait, "End as soon as the drain has begun");
+  drain->add_flag("--no-wait", options->does_not_wait,
+                  "End as soon as the drain is stored. With one chain, that follows the successor's copy");
   options->common.timeout = std::chrono::hours{1};
   add_timeout_option(*drain, options->common);
   add_common_options(*drain, options->common);

@@ -124,6 +124,13 @@ std::string replicas_text(const json& status) {
   return text;
 }
 
+std::string voters_text(const json& status) {
+  std::string text;
+  for (const json& voter : status.at("chain").value("voters", json::array()))
+    text += (text.empty() ? "" : ", ") + field_text(voter, "id").substr(0, 8);
+  return text.empty() ? "none" : text;
+}
+
 void list_node(output::listing& listing, const json& status) {
   listing.add("node", field_text(status, "name") + " (" + field_text(status, "id") + ")");
   listing.add("cluster", field_text(status, "cluster"));
@@ -168,8 +175,9 @@ void list_problems(output::listing& listing, const json& status) {
     const bool is_in_state = !is_formed(status) && !each.value("remote", false);
     if (field_text(each, "severity") != "notice" && !is_in_state)
       add(field_text(each, "code") == "data_set_aside" ? "alarm" : "warning", field_text(each, "text"));
-    if (field_text(each, "severity") == "notice" && field_text(each, "code") == "settings_differ")
-      add("notice", field_text(each, "text"));
+    const bool needs_action =
+        field_text(each, "code") == "settings_differ" || field_text(each, "code") == "node_drained";
+    if (field_text(each, "severity") == "notice" && needs_action) add("notice", field_text(each, "text"));
   }
   for (const json& part : {status, status.value("chains", json::object())}) {
     for (const json& warning : part.value("warnings", json::array())) add("warning", warning.get<std::string>());
@@ -206,6 +214,7 @@ void list_only_chain(output::listing& listing, const json& status) {
   list_problems(listing, status);
   if (is_formed(status)) {
     listing.add("replicas", replicas_text(status));
+    listing.add("voters", voters_text(status));
     listing.add("role", field_text(chain, "role") + copy_progress(replica));
     listing.add("epoch", field_text(chain, "epoch"));
   }
@@ -224,7 +233,9 @@ void list_many_chains(output::listing& listing, const json& status) {
   listing.add("state", chain_state_line(status));
   list_problems(listing, status);
   listing.add("chains", chains_summary(status.at("chains")));
-  if (status.at("chain").contains("epoch")) listing.add("root", replicas_text(status));
+  if (!status.at("chain").contains("epoch")) return;
+  listing.add("root", replicas_text(status));
+  listing.add("voters", voters_text(status));
 }
 
 std::string status_text(const json& status) {

@@ -21,7 +21,7 @@ constexpr std::string_view filter_names =
     "chain_formed,chain_changed,chain_conflict,chain_stopped,chain_resumed,chain_resized,"
     "replica_listening,replica_serving,replica_learning,replica_not_serving,replica_removed,replica_displaced,"
     "replica_fenced,replica_settings_differ,replica_value_refused,learner_unreachable,copy_abandoned,node_id_contested,"
-    "replica_slow,replica_lagging,disk_slow,"
+    "needs_witness,replica_slow,replica_lagging,disk_slow,"
     "disk_full,disk_free,disk_failed,data_set_aside,started,paused,moved,overflow";
 
 std::string without_blanks(std::string_view text) {

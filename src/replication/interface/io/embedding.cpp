@@ -32,6 +32,14 @@ void forget_view(const replica& own) {
   detail::replica_access::of(own)->forget_view();
 }
 
+void rename(const replica& own) {
+  detail::replica_access::of(own)->rename();
+}
+
+void set_resigned(const replica& own, bool is_resigned) {
+  detail::replica_access::of(own)->log_port()->set_resigned(is_resigned);
+}
+
 void end_log(const replica& own, std::error_code why) {
   detail::replica_access::of(own)->log_port()->close(why);
 }

@@ -66,6 +66,10 @@ void run_query(const replica& own, std::shared_ptr<const query> asked, consisten
 [[nodiscard]] std::optional<view> view_from(const replica& own, std::uint64_t epoch);
 /// See `core::forget_view`.
 void forget_view(const replica& own);
+/// See `core::rename`.
+void rename(const replica& own);
+/// While this is set, its `replicated_log` resigns from its term, and begins no other one.
+void set_resigned(const replica& own, bool is_resigned);
 /// Ends its `replicated_log`, also if the replica has never run.
 void end_log(const replica& own, std::error_code why);
 /// Lets the replica open no port. Another driver listens at `at`, and passes streams to the returned one. Call this

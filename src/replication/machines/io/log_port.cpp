@@ -82,6 +82,12 @@ void log_port::set_detours(std::vector<std::pair<endpoint, endpoint>> detours) {
   note_change();
 }
 
+void log_port::set_resigned(bool is_resigned) {
+  const std::lock_guard guard{mutex_};
+  state_.chain.is_resigned = is_resigned;
+  note_change();
+}
+
 void log_port::close(std::error_code why) {
   front_ = nullptr;
   for (const reader_lock& each : readers_) {

@@ -73,6 +73,7 @@ public:
 
   // --- the replica or its node, on any thread ---
   void set_detours(std::vector<std::pair<endpoint, endpoint>> detours);
+  void set_resigned(bool is_resigned);
   /// Ends the log. The replica's store is not read after this call.
   void close(std::error_code why);
 

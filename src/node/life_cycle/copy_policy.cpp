@@ -1,0 +1,139 @@
+#include "node/life_cycle/copy_policy.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "node/chain_lives.hpp"
+#include "node/mutant.hpp"
+
+namespace artillery::detail {
+
+namespace {
+
+/// The reports of other nodes, as they concern one release.
+class release_case {
+public:
+  release_case(const release_request& asked, const replication::view& chain, const peer_reports& reports)
+      : asked_{asked}, chain_{chain}, reports_{reports}, own_{reports.at(asked.node)} {}
+
+  [[nodiscard]] release_verdict judge() const {
+    release_verdict verdict;
+    verdict.lacks = count_copies(verdict.holders);
+    if (!lists_node(chain_.replicas, asked_.node) && !own_.holds_log) verdict.lacks = shortfall::none;
+    if (!verdict.is_safe()) verdict.successors = successors(verdict.lacks, verdict.holders);
+    // A copy that no node can take is no reason to give up the majority, too.
+    const std::size_t missing = verdict.is_worth_waiting() ? 0 : missing_votes();
+    if (missing == 0) return verdict;
+    std::vector<node_id> voters = successors(shortfall::vote, asked_.voters);
+    if (voters.size() < missing || 2 * asked_.voters.size() <= chain_.voters.size()) voters.clear();
+    if (verdict.is_safe() || !voters.empty())
+      verdict = {shortfall::vote, std::move(verdict.holders), std::move(voters)};
+    return verdict;
+  }
+
+private:
+  /// Returns null unless another node stays, and uses the same chain.
+  [[nodiscard]] const peer_report* staying(const node_id& who) const {
+    const auto found = reports_.find(who);
+    if (found == reports_.end() || who == asked_.node || found->second.is_leaving) return nullptr;
+    const peer_report& other = found->second;
+    return other.is_older() || own_.is_older() || other.known.genesis == own_.known.genesis ? &other : nullptr;
+  }
+
+  /// A program may end the logs of all its nodes before these leave.
+  [[nodiscard]] bool has_log_too(const peer_report& other) const noexcept {
+    const bool has_ended = own_.log < log_copy::incomplete;
+    return !own_.holds_log || other.has_log() || (has_ended && other.log == log_copy::stopped);
+  }
+
+  [[nodiscard]] shortfall count_copies(std::vector<node_id>& holders) const {
+    std::size_t serving = 0;
+    std::size_t sound = 0;
+    bool has_disk = !own_.is_durable;
+    for (const replication::member& each : chain_.replicas) {
+      const peer_report* const other = staying(each.id.node);
+      if (other == nullptr || other->epoch == 0) continue;
+      ++serving;
+      if (!has_log_too(*other)) continue;
+      holders.push_back(each.id.node);
+      has_disk = has_disk || other->is_durable;
+      if (other->is_sound || other->is_older() || !own_.is_sound) ++sound;
+    }
+    if (serving < asked_.copies_min) return shortfall::copy;
+    if (holders.size() < asked_.copies_min) return shortfall::log;
+    if (!has_disk) return shortfall::disk;
+    return sound < asked_.copies_min ? shortfall::health : shortfall::none;
+  }
+
+  /// Returns how many more voters a majority needs without the node.
+  [[nodiscard]] std::size_t missing_votes() const {
+    if (std::ranges::count(asked_.voters, asked_.node) == 0 || mutant(node_mutation::leaves_with_majority)) return 0;
+    const auto remaining =
+        std::ranges::count_if(asked_.voters, [&](const auto& who) { return staying(who) != nullptr; });
+    const std::size_t majority = chain_.voters.size() / 2 + 1;
+    return majority - std::min(majority, static_cast<std::size_t>(remaining));
+  }
+
+  [[nodiscard]] bool could_help(const node_id& who, shortfall lacks) const {
+    const bool is_listed = lists_node(chain_.replicas, who) || lists_node(chain_.learners, who);
+    // A node outside the chain has only a log to pass on, and only to the replicas.
+    if (lacks != shortfall::vote && !is_listed && !lists_node(chain_.replicas, asked_.node)) return false;
+    const peer_report* const other = staying(who);
+    if (other == nullptr || other->is_older()) return std::ranges::count(asked_.newcomers, who) != 0;
+    if (!other->can_host || (!other->is_sound && !(is_listed && lacks == shortfall::log))) return false;
+    if (lacks == shortfall::vote) return other->keeps_vote || !own_.keeps_vote;
+    return other->is_durable || lacks != shortfall::disk;
+  }
+
+  [[nodiscard]] std::vector<node_id> successors(shortfall lacks, const std::vector<node_id>& counted) const {
+    std::vector<node_id> all = asked_.newcomers;
+    for (const auto& [who, report] : reports_) {
+      if (std::ranges::count(all, who) == 0) all.push_back(who);
+    }
+    std::erase_if(all, [&](const node_id& who) {
+      const bool leaves = reports_.contains(who) && reports_.at(who).is_leaving;
+      const bool is_barred = std::ranges::count(chain_.kept_out, who) != 0;
+      return who == asked_.node || leaves || is_barred || std::ranges::count(counted, who) != 0 ||
+             !could_help(who, lacks);
+    });
+    return all;
+  }
+
+  const release_request& asked_;
+  const replication::view& chain_;
+  const peer_reports& reports_;
+  const peer_report& own_;
+};
+
+}  // namespace
+
+bool is_complete(const peer_report& replica, const replication::view& chain, bool needs_log) noexcept {
+  const bool has_log = replica.has_log() || !needs_log || mutant(node_mutation::settles_without_log);
+  return replica.epoch == chain.epoch && !replica.is_blocked && has_log;
+}
+
+release_verdict may_release(const release_request& asked, const replication::view& chain, const peer_reports& reports) {
+  return release_case{asked, chain, reports}.judge();
+}
+
+bool is_fuller(const replication::version& one, const replication::version& other) noexcept {
+  return std::tie(one.epoch, one.seq) > std::tie(other.epoch, other.seq);
+}
+
+node_id best_copy(const node_id& own, const peer_reports& reports) {
+  const peer_report& here = reports.at(own);
+  node_id best = own;
+  const auto rank = [&](const peer_report& of) {
+    return std::tuple{of.has_log() && !here.has_log(), of.last.epoch, of.last.seq};
+  };
+  for (const auto& [who, other] : reports) {
+    // After a power cut, a log may not show that its last records were committed. So all records count for `own`.
+    const bool has_more = other.commit != 0 && is_fuller({other.last.epoch, other.commit}, here.last);
+    const bool is_better = has_more || (other.has_log() && !here.has_log());
+    if (is_better && (best == own || rank(other) > rank(reports.at(best)))) best = who;
+  }
+  return best;
+}
+
+}  // namespace artillery::detail

@@ -1,0 +1,69 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "artillery/node_id.hpp"
+#include "node/life_cycle/lineage.hpp"
+#include "node/size_record.hpp"
+
+namespace artillery::detail {
+
+/// A node's copy of the replicated log.
+enum class log_copy : std::uint8_t {
+  none,        ///< the chain has no log, as far as the node knows
+  absent,      ///< the node runs no log
+  stopped,     ///< its log has ended, but the files are a complete copy
+  incomplete,  ///< its state machine catches up, or has failed
+  complete
+};
+
+/// What a node reports about its part in a chain. All decisions on copies and votes are made from these reports.
+struct peer_report {
+  /// Older releases report less: see `peer_survey`.
+  enum class release : std::uint8_t { before_0_4, of_0_4, current };
+  release runs = release::current;
+
+  // --- the chain ---
+  size_record known{};
+  detail::lineage lineage{};
+  std::uint64_t view_epoch = 0;  ///< of its newest view
+  std::size_t voters = 0;        ///< number of voters in that view if the node is one of them; otherwise 0
+  /// The ids of that view's nodes that no longer take part, and the names and addresses of the absent ones.
+  std::vector<std::string> missing{};
+  std::string pending{};  ///< see `node_status::pending_changes`
+
+  // --- the node ---
+  std::size_t replicas_min = 1;
+  bool can_host = false;  ///< it can have a replica, and does not leave
+  bool is_leaving = false;
+  bool is_blocked = false;  ///< its disk or its store does not work
+  bool is_sound = false;    ///< it is not blocked, and can write its vote
+  bool is_durable = false;  ///< its replica writes to a disk
+  bool keeps_vote = false;  ///< it has a directory
+
+  // --- its copy ---
+  std::uint64_t epoch = 0;      ///< in which it is a replica; otherwise 0
+  bool has_size = false;        ///< as a replica, it has committed `known.size`, and has no later size
+  replication::version last{};  ///< newest record
+  std::uint64_t commit = 0;
+  log_copy log = log_copy::none;
+  bool holds_log = false;  ///< it has entries or a state machine that may exist nowhere else
+
+  /// Whether its release knows nothing of sizes.
+  [[nodiscard]] bool is_older() const noexcept { return runs == release::before_0_4; }
+  [[nodiscard]] bool has_log() const noexcept { return log == log_copy::complete; }
+};
+
+using peer_reports = std::map<node_id, peer_report>;
+
+[[nodiscard]] bytes encode_peer_report(const peer_report& report);
+/// Also reads the answers of older releases to the same question. Returns no value for a malformed one.
+[[nodiscard]] std::optional<peer_report> decode_peer_report(std::string_view text);
+
+}  // namespace artillery::detail

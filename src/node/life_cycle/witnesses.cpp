@@ -1,0 +1,174 @@
+#include "node/life_cycle/witnesses.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <string_view>
+
+#include "base/codec/cursor.hpp"
+#include "node/mutant.hpp"
+
+namespace artillery::detail {
+
+namespace {
+
+/// Begins a question and its answer. Older releases answer otherwise.
+constexpr std::string_view witness_mark = "witness";
+// A question must fit into a datagram.
+constexpr std::size_t accused_max = 8;
+constexpr std::size_t witness_chains_max = 32;
+constexpr std::size_t witnesses_max = 3;
+constexpr std::size_t testimonies_max = 32;
+/// A round takes twice the time of a probe, which is a sixteenth of the chain's lease within these bounds.
+constexpr duration probe_time_min = std::chrono::milliseconds{125};
+constexpr duration probe_time_max = std::chrono::seconds{2};
+/// A host that loses a tenth of its packets hardly ever has this many equal rounds while its accusation lasts.
+constexpr std::size_t steady_rounds_min = 16;
+/// If nobody has answered at all, the authority decides whether the accuser is cut off.
+constexpr std::size_t silent_rounds_min = 8;
+
+/// In a question: the accused and their chains. In an answer: those that answer, and the chains that the sender serves.
+struct witness_message {
+  std::vector<node_id> nodes{};
+  std::vector<std::uint64_t> chains{};
+  duration probe_time{};
+};
+
+bytes encode_witness_message(const witness_message& message) {
+  std::vector<std::byte> text;
+  writer out{text};
+  out.put_varint(message.nodes.size());
+  for (const node_id& each : message.nodes) out.put(each);
+  out.put_varint(message.chains.size());
+  for (const std::uint64_t each : message.chains) out.put_varint(each);
+  out.put_varint(static_cast<std::uint64_t>(message.probe_time / std::chrono::milliseconds{1}));
+  return bytes{std::string{witness_mark} + std::string{as_text(text)}};
+}
+
+std::optional<witness_message> decode_witness_message(std::string_view text) {
+  if (!text.starts_with(witness_mark)) return std::nullopt;
+  reader in{as_bytes(text.substr(witness_mark.size()))};
+  witness_message message;
+  message.nodes.resize(in.take_count(accused_max, sizeof(node_id)));
+  for (node_id& each : message.nodes) each = in.take_node_id();
+  message.chains.resize(in.take_count(witness_chains_max, 1));
+  for (std::uint64_t& each : message.chains) each = in.take_varint();
+  const std::chrono::milliseconds time{std::min<std::uint64_t>(in.take_varint(), 60'000)};
+  message.probe_time = std::clamp<duration>(time, probe_time_min, probe_time_max);
+  return in.failed() ? std::nullopt : std::optional{std::move(message)};
+}
+
+bool serves_chain(const witness_step& step, std::uint64_t chain) {
+  return std::ranges::any_of(step.replicas, [chain](const replication::replica_status* own) {
+    return own->chain == chain && !own->disk_failed && own->role != replication::role::none &&
+           own->role != replication::role::learner;
+  });
+}
+
+/// Whether the answers of one round show that the accused does not serve the chain, or that the rule cannot be applied.
+bool shows_failure(std::uint64_t chain, const node_id& accused, const std::map<node_id, std::string>& answers) {
+  if (const auto own = answers.find(accused); own != answers.end()) {
+    const auto said = decode_witness_message(own->second);
+    return !said || std::ranges::count(said->chains, chain) == 0;
+  }
+  return !answers.empty() && std::ranges::none_of(answers, [&](const auto& each) {
+    const auto said = decode_witness_message(each.second);
+    return said && std::ranges::count(said->nodes, accused) != 0;
+  });
+}
+
+}  // namespace
+
+bool witnesses::is_question(const membership::query& asked) noexcept {
+  return asked.payload.text().starts_with(witness_mark);
+}
+
+void witnesses::on_question(const membership::query& asked) {
+  if (testimonies_.size() < testimonies_max) testimonies_.push_back({asked});
+}
+
+void witnesses::on_answers(std::uint64_t number, const std::vector<std::pair<node_id, std::string>>& answers) {
+  if (number == round_) round_answers_.emplace(answers.begin(), answers.end());
+  for (testimony& each : testimonies_) {
+    if (each.probe == number) each.answers.emplace(answers.begin(), answers.end());
+  }
+}
+
+void witnesses::update(witness_step& step) {
+  for (testimony& each : std::exchange(testimonies_, {})) {
+    if (!testify(each, step)) testimonies_.push_back(std::move(each));
+  }
+  note_accusations(step);
+  if (const auto answers = std::exchange(round_answers_, std::nullopt)) {
+    round_ = 0;
+    judge(*answers, step);
+  }
+  if (accusations_.empty() || round_ != 0) return;
+  if (step.now >= asks_at_) return ask(step);
+  step.wakes_at = asks_at_;
+}
+
+bool witnesses::testify(testimony& one, witness_step& step) {
+  auto message = decode_witness_message(one.asked.payload.text());
+  if (!message) return true;
+  std::erase(message->nodes, step.self);
+  if (!message->nodes.empty() && one.probe == 0) {
+    one.probe = ++last_query_;
+    step.queries.push_back({one.probe, message->nodes, {}, message->probe_time});
+  }
+  if (!message->nodes.empty() && !one.answers) return false;
+  std::erase_if(message->nodes, [&](const node_id& who) { return !one.answers.value_or(answer_map{}).contains(who); });
+  std::erase_if(message->chains, [&](std::uint64_t chain) { return !serves_chain(step, chain); });
+  step.answers.emplace_back(std::move(one.asked), encode_witness_message(*message));
+  return true;
+}
+
+void witnesses::note_accusations(witness_step& step) {
+  accusation_map before = std::exchange(accusations_, {});
+  for (const replication::replica_status* own : step.replicas) {
+    for (const node_id& accused : own->accused) {
+      const bool has_witness = own->accused.size() > 1 ||
+                               std::ranges::any_of(step.candidates, [&](const node_id& who) { return who != accused; });
+      if (has_witness && !mutant(node_mutation::evicts_without_witness)) {
+        accusations_[{own->chain, accused}] = std::move(before[{own->chain, accused}]);
+      } else {
+        step.confirmed.emplace_back(own->chain, accused);
+      }
+    }
+  }
+}
+
+void witnesses::judge(const answer_map& answers, witness_step& step) {
+  std::set<node_id> answered;
+  for (const auto& each : answers) answered.insert(each.first);
+  for (auto& [about, one] : accusations_) {
+    if (!std::exchange(one.is_asked, false)) continue;
+    one.steady_rounds = std::exchange(one.answered, answered) == answered ? one.steady_rounds + 1 : 1;
+    one.has_answer = one.has_answer || !answered.empty();
+    const bool is_steady = one.steady_rounds >= (one.has_answer ? steady_rounds_min : silent_rounds_min);
+    if (is_steady || shows_failure(about.first, about.second, answers)) step.confirmed.push_back(about);
+  }
+}
+
+void witnesses::ask(witness_step& step) {
+  witness_message question{.probe_time = probe_time_min};
+  const auto add = [](auto& list, const auto& one) {
+    if (std::ranges::count(list, one) == 0) list.push_back(one);
+  };
+  for (auto& [about, one] : accusations_) {
+    if (question.nodes.size() == accused_max || question.chains.size() == witness_chains_max) break;
+    one.is_asked = true;
+    add(question.chains, about.first);
+    add(question.nodes, about.second);
+  }
+  for (const replication::replica_status* own : step.replicas)
+    question.probe_time = std::clamp(own->view.lease / 16, question.probe_time, probe_time_max);
+  std::vector<node_id> asked = question.nodes;
+  for (const node_id& each : step.candidates) {
+    if (asked.size() < question.nodes.size() + witnesses_max) add(asked, each);
+  }
+  round_ = ++last_query_;
+  asks_at_ = step.now + 2 * question.probe_time;
+  step.queries.push_back({round_, std::move(asked), encode_witness_message(question), 2 * question.probe_time});
+}
+
+}  // namespace artillery::detail

@@ -1,0 +1,87 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "artillery/membership/types.hpp"
+#include "artillery/replication/types.hpp"
+
+namespace artillery::detail {
+
+/// The input and the output of one update of `witnesses`.
+struct witness_step {
+  node_id self;
+  time_point now;
+  std::vector<const replication::replica_status*> replicas{};  ///< all of this node
+  /// The other nodes that could testify, best first. It includes those that seem to have failed just now.
+  std::vector<node_id> candidates{};
+
+  /// `witnesses::on_answers` must follow.
+  struct query {
+    std::uint64_t number = 0;
+    std::vector<node_id> to;
+    bytes payload;
+    duration timeout{};
+  };
+  std::vector<query> queries{};
+  std::vector<std::pair<membership::query, bytes>> answers{};
+  /// A chain's number, and a node for `peer_hint::confirmed`.
+  std::vector<std::pair<std::uint64_t, node_id>> confirmed{};
+  time_point wakes_at = time_point::max();
+};
+
+/// Keeps a replica from becoming the only one by its own accusation: a host that loses packets sees its healthy peers
+/// fail. The accuser asks other nodes in rounds to probe the accused. The accusation is confirmed if
+///
+/// - the accused answers that it does not serve the chain, or
+/// - neither the accuser nor any witness gets an answer from it, or
+/// - the same nodes have answered every round for seconds. The accuser then loses no packets, and the fault lies
+///   between the two replicas.
+///
+/// The rule is suspended if there is no third node, or if only older releases answer.
+class witnesses {
+public:
+  [[nodiscard]] static bool is_question(const membership::query& asked) noexcept;
+  void on_question(const membership::query& asked);
+  void on_answers(std::uint64_t number, const std::vector<std::pair<node_id, std::string>>& answers);
+  /// Whether `update` has nothing to do unless a replica accuses another one.
+  [[nodiscard]] bool is_idle() const noexcept { return testimonies_.empty() && accusations_.empty(); }
+  void update(witness_step& step);
+
+private:
+  using answer_map = std::map<node_id, std::string>;
+  /// A question of another node.
+  struct testimony {
+    membership::query asked;
+    std::uint64_t probe = 0;  ///< number of the query to the accused; 0: not sent yet
+    std::optional<answer_map> answers{};
+  };
+  struct accusation {
+    bool is_asked = false;          ///< the open round covers it
+    bool has_answer = false;        ///< in any round
+    std::set<node_id> answered{};   ///< the last round
+    std::size_t steady_rounds = 0;  ///< in a row, with the same nodes in `answered`
+  };
+  using accusation_map = std::map<std::pair<std::uint64_t, node_id>, accusation>;
+
+  /// Returns true once the question is answered.
+  [[nodiscard]] bool testify(testimony& one, witness_step& step);
+  void note_accusations(witness_step& step);
+  void judge(const answer_map& answers, witness_step& step);
+  void ask(witness_step& step);
+
+  std::vector<testimony> testimonies_;
+  accusation_map accusations_;  ///< by chain and node
+  std::uint64_t last_query_ = 0;
+  std::uint64_t round_ = 0;  ///< number of the accuser's open query; 0: none
+  std::optional<answer_map> round_answers_;
+  time_point asks_at_ = time_point::min();
+};
+
+}  // namespace artillery::detail

@@ -1,0 +1,102 @@
+#include "node/procedures/drain_procedure.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/deadline.hpp"
+#include "node/life_cycle/copy_policy.hpp"
+#include "node/procedures/tail_request.hpp"
+
+namespace artillery::detail {
+
+namespace {
+
+constexpr duration drain_request_interval = std::chrono::milliseconds{250};
+/// Time in which a node that has just started finds the chain.
+constexpr duration drain_newcomers_wait = std::chrono::seconds{3};
+
+}  // namespace
+
+void drain_procedure::begin(call_id call, const node_id& which, const drain_options& how, time_point now) {
+  drains_.push_back({call, which, how.undo, now, deadline_after(now, how.timeout).value_or(time_point::max())});
+}
+
+void drain_procedure::on_reply(const node_reply& reply) {
+  for (drain& each : drains_) {
+    if (each.call == reply.of.number) each.survey.on_reply(reply);
+  }
+}
+
+void drain_procedure::update(node_step& step, bool is_serving) {
+  const bool has_chain =
+      is_serving && step.settings.has_replica() && !step.facts.is_private && !step.newest_view().replicas.empty();
+  for (drain& each : std::exchange(drains_, {})) {
+    auto result = has_chain ? advance(each, step)
+                            : call_result{.error = errc::not_serving,
+                                          .text = "this node is no replica or spare of a shared chain: see its status"};
+    if (!result && step.has_reached(each.until)) {
+      result = {.error = errc::timed_out,
+                .text = "the drain of " + step.lives.name_of(each.node) +
+                        " is not finished: its successor still copies, or no majority of the voters answers. Keep the "
+                        "node running, and repeat the call"};
+    }
+    if (!result) {
+      drains_.push_back(std::move(each));
+      continue;
+    }
+    result->call = each.call;
+    step.out.results.push_back(*std::move(result));
+  }
+}
+
+std::optional<call_result> drain_procedure::advance(drain& one, node_step& step) {
+  const replication::view& chain = step.newest_view();
+  const bool is_drained = std::ranges::count(chain.kept_out, one.node) != 0;
+  if (is_drained != one.undoes) return call_result{};
+  if (!is_drained && !step.lives.is_present(one.node) && std::ranges::count(nodes_in_view(chain), one.node) == 0)
+    return call_result{.error = errc::unknown_member,
+                       .text = step.lives.name_of(one.node) + " has no part in the chain"};
+  if (auto fresh = one.survey.poll(step.lives.others(), {ticket::owner::drain, one.call}, step))
+    one.reports = std::move(fresh);
+  if (!one.reports) return std::nullopt;
+  if (!one.undoes) return release(one, *one.reports, step);
+  const auto tail = one.reports->find(chain.replicas.back().id.node);
+  if (!step.is_chain_replica() && tail != one.reports->end() && tail->second.runs != peer_report::release::current)
+    return call_result{.error = errc::unsupported_version,
+                       .text = step.lives.name_of(tail->first) + " runs an older release: finish the upgrade"};
+  request(one, replication::view_change::readmit(one.node), step);
+  return std::nullopt;
+}
+
+std::optional<call_result> drain_procedure::release(drain& one, const peer_reports& reports, node_step& step) {
+  const replication::view& chain = step.newest_view();
+  if (step.lives.is_present(one.node) && !reports.contains(one.node)) return std::nullopt;
+  release_request asked{one.node, lists_node(chain.replicas, one.node) ? step.size() : 1};
+  for (const node_id& who : step.lives.others()) {
+    const auto found = reports.find(who);
+    const bool is_new = found == reports.end() || (found->second.can_host && found->second.known.genesis == 0);
+    if (is_new && step.now < one.since + drain_newcomers_wait) asked.newcomers.push_back(who);
+  }
+  // An absent node holds nothing that another one could fetch.
+  const release_verdict verdict = reports.contains(one.node) ? may_release(asked, chain, reports) : release_verdict{};
+  if (verdict.is_safe()) {
+    request(one, replication::view_change::remove(one.node), step);
+  } else if (verdict.is_worth_waiting()) {
+    admit_successor(verdict.successors, one.requests_at, step);
+  } else {
+    return call_result{.error = errc::last_copy,
+                       .text = "too few nodes: the chain needs " + std::to_string(step.size()) +
+                               " complete copies, and no other node can take that of " + step.lives.name_of(one.node) +
+                               ". Start more nodes first, or lower the size with `artillery resize N`"};
+  }
+  return std::nullopt;
+}
+
+void drain_procedure::request(drain& one, const replication::view_change& what, node_step& step) {
+  if (!step.has_reached(one.requests_at)) return;
+  one.requests_at = step.now + drain_request_interval;
+  request_change(what, step);
+}
+
+}  // namespace artillery::detail

@@ -1,0 +1,201 @@
+#include "node/procedures/recover_procedure.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "base/deadline.hpp"
+#include "node/life_cycle/copy_policy.hpp"
+
+namespace artillery::detail {
+
+namespace {
+
+/// A node that has just started does not know all running nodes yet.
+constexpr duration running_nodes_known_after = std::chrono::seconds{3};
+/// Longer than a replica waits for the former ones.
+constexpr duration recovery_restart_max = std::chrono::seconds{20};
+
+constexpr std::string_view stays_stopped =
+    " A node with a replicated log or without a disk cannot do that: start it with an empty directory.";
+
+/// Leaves out the nodes of other chains, such as that of an earlier recovery.
+peer_reports reports_of_own_chain(peer_reports reports, const node_step& step) {
+  std::erase_if(reports, [&](const auto& each) {
+    const bool is_current = each.second.runs == peer_report::release::current;
+    const std::uint64_t genesis = is_current ? each.second.lineage.genesis : each.second.known.genesis;
+    return genesis != 0 && step.lineage.genesis != 0 && genesis != step.lineage.genesis;
+  });
+  return reports;
+}
+
+recovery_report compare_copies(const peer_reports& reports, const node_step& step) {
+  const peer_report& own = reports.at(step.settings.id);
+  recovery_report report;
+  report.copies = own.last.seq == 0 ? "This node holds no data."
+                                    : "This node holds a copy up to record " + std::to_string(own.last.seq) + '.';
+  bool has_other = false;
+  for (const auto& [who, other] : reports) {
+    if (step.lives.is_own(who) || other.last.seq == 0) continue;
+    has_other = true;
+    report.copies +=
+        ' ' + step.lives.name_of(who) + " holds a copy up to record " + std::to_string(other.last.seq) + '.';
+  }
+  if (!has_other) report.copies += " No other node that answered holds data.";
+  if (own.log != log_copy::none && !own.has_log())
+    report.copies +=
+        " The chain has a replicated log. Its older entries are lost, unless you continue at a node whose state "
+        "machine is complete.";
+  const node_id best = best_copy(step.settings.id, reports);
+  if (step.lives.is_own(best)) return report;
+  report.fuller_copy = best;
+  report.explanation = step.lives.name_of(best) +
+                       (reports.at(best).has_log() && !own.has_log()
+                            ? " has a complete copy of the replicated log, and this node has none"
+                            : " has a more complete copy") +
+                       ": run the recovery at that node, or stop it first";
+  return report;
+}
+
+recovery_kind needed_step(const peer_reports& reports, const node_step& step, const recovery_parts& parts) {
+  if (parts.successor.is_stopped()) return recovery_kind::force;
+  if (parts.has_lost_data) return recovery_kind::restart;
+  const replication::view& chain = step.newest_view();
+  // Membership may not have noticed a loss yet. The force asks the voters themselves.
+  const auto answers = [&](const replication::member& each) {
+    return reports.contains(each.id.node) && !step.lives.has_lost_vote(each);
+  };
+  if (2 * std::ranges::count_if(chain.voters, answers) <= std::ssize(chain.voters)) return recovery_kind::force;
+  return parts.successor.stopped_nodes().empty() ? recovery_kind::none : recovery_kind::keep;
+}
+
+std::string describe_step(recovery_kind kind, const node_step& step, const recovery_parts& parts) {
+  if (kind == recovery_kind::keep)
+    return "The chain of this node stays. " + step.lives.names_of(parts.successor.stopped_nodes()) +
+           " will set aside the writes that it lacks, and join it." + std::string{stays_stopped};
+  if (parts.successor.is_stopped())
+    return "A new chain begins with the data of this node, and overrules the earlier recovery. The nodes of that one "
+           "set aside what they have written since, and join." +
+           std::string{stays_stopped};
+  const std::string loss =
+      " Acknowledged writes that only absent nodes have are lost to the chain, so start all nodes that you can first. "
+      "The other nodes join automatically, and set such writes aside.";
+  if (kind == recovery_kind::restart) return "No replica is left, so the chain continues with this node's copy." + loss;
+  return "No majority of the voters answers, so a new chain begins with this node's copy." + loss +
+         " Nodes behind a network partition serve the old chain until they reach this one.";
+}
+
+std::string explain_failed_step(std::error_code error) {
+  if (error == errc::has_quorum)
+    return "a majority of the voters answers, so the chain repairs itself; nothing was changed. See the status";
+  if (error == errc::chain_in_use)
+    return "a replica of the chain answers, so its data is not lost; nothing was changed";
+  if (error == errc::unknown_key)
+    return "nodes with other keys run, and could be the missing ones; nothing was changed. Install the same key at "
+           "all. "
+           "If they belong to other clusters, set `ignores_other_keys` (artillery recover --other-clusters)";
+  if (error == errc::not_serving)
+    return "this node has no copy of a shared chain; nothing was changed. Run the recovery at a node with a copy, or "
+           "restore a backup";
+  if (error == errc::already_running) return "another recovery runs at this node: wait for it";
+  return "the recovery has failed (" + error.message() + "): see the status and the log of this node, and retry";
+}
+
+call_result result_of_recovery(std::error_code error, recovery_report report) {
+  if (error) report.explanation = explain_failed_step(error);
+  return {.error = error, .recovery = std::move(report)};
+}
+
+}  // namespace
+
+void recover_procedure::begin(const recover_call& call, time_point now) {
+  recoveries_.push_back({call, deadline_after(now, call.how.timeout).value_or(time_point::max())});
+}
+
+void recover_procedure::cancel(call_id call) {
+  std::erase_if(recoveries_, [call](const recovery& each) { return each.asked.call == call; });
+}
+
+void recover_procedure::on_reply(const node_reply& reply) {
+  for (recovery& each : recoveries_) {
+    if (each.asked.call != reply.of.number) continue;
+    if (reply.of.asks != ticket::question::none) return each.survey.on_reply(reply);
+    each.restarted = reply.error;
+  }
+}
+
+void recover_procedure::update(node_step& step, const recovery_parts& parts) {
+  for (recovery& each : std::exchange(recoveries_, {})) {
+    auto result = advance(each, step, parts);
+    if (!result) {
+      recoveries_.push_back(std::move(each));
+      continue;
+    }
+    result->call = each.asked.call;
+    step.out.results.push_back(*std::move(result));
+  }
+}
+
+void recover_procedure::complete_forces(node_step& step) {
+  for (call_result& result : step.out.results) {
+    const auto one = std::ranges::find(recoveries_, result.call, [](const recovery& each) { return each.asked.call; });
+    if (one == recoveries_.end()) continue;
+    result.recovery = result_of_recovery(result.error, one->report.value_or(recovery_report{})).recovery;
+    recoveries_.erase(one);
+  }
+}
+
+std::optional<call_result> recover_procedure::advance(recovery& one, node_step& step,
+                                                      const recovery_parts& parts) const {
+  if (one.report) return one.restarted ? std::optional{result_of_recovery(*one.restarted, *one.report)} : std::nullopt;
+  const bool only_restarts = one.asked.restart.has_value();
+  if (step.has_reached(one.until)) return result_of_recovery(errc::timed_out, {});
+  if (!only_restarts && (!step.settings.has_replica() || step.facts.is_private))
+    return result_of_recovery(step.facts.is_private && step.is_chain_replica() ? errc::has_quorum : errc::not_serving,
+                              {});
+  if (!only_restarts && !step.has_reached(started_at_ + running_nodes_known_after)) return std::nullopt;
+  const auto all = one.survey.poll(step.lives.others(), {ticket::owner::recover, one.asked.call}, step);
+  if (!all) return std::nullopt;
+  const peer_reports reports = reports_of_own_chain(*all, step);
+  recovery_report report = compare_copies(reports, step);
+  report.kind = only_restarts ? recovery_kind::restart : needed_step(reports, step, parts);
+  if (!only_restarts && !parts.has_chain) return result_of_recovery(errc::not_serving, std::move(report));
+  if (report.kind == recovery_kind::none) return result_of_recovery(errc::has_quorum, std::move(report));
+  // While a replica serves, the restart is refused for that reason.
+  const bool is_in_use =
+      only_restarts && std::ranges::any_of(reports, [](const auto& each) { return each.second.epoch != 0; });
+  if (!report.fuller_copy.is_none() && report.kind != recovery_kind::keep && !is_in_use)
+    return call_result{.error = errc::stale_epoch, .recovery = std::move(report)};
+  if (report.kind == recovery_kind::force && !step.facts.replica.has_copy && !step.is_chain_replica())
+    return result_of_recovery(errc::not_serving, std::move(report));
+  report.explanation = describe_step(report.kind, step, parts);
+  if (!one.asked.how.is_confirmed) return call_result{.recovery = std::move(report)};
+  return take_step(one, std::move(report), step, parts);
+}
+
+std::optional<call_result> recover_procedure::take_step(recovery& one, recovery_report report, node_step& step,
+                                                        const recovery_parts& parts) {
+  const recover_call& asked = one.asked;
+  if (report.kind == recovery_kind::keep) {
+    parts.successor.overrule(step);
+    return call_result{.recovery = std::move(report)};
+  }
+  if (report.kind == recovery_kind::force) {
+    parts.force.begin({.call = asked.call,
+                       .accepts_older_copy = true,
+                       .disregards_keys = asked.how.ignores_other_keys,
+                       .above = parts.successor.successor_epoch()});
+  } else if (!asked.how.ignores_other_keys && !step.lives.key_mismatches().empty()) {
+    return result_of_recovery(errc::unknown_key, std::move(report));
+  } else {
+    const duration left = one.until == time_point::max() ? duration::max() : one.until - step.now;
+    step.act(action::change_view{asked.restart.value_or(replication::view_change::restart()),
+                                 asked.restart ? left : std::min(left, recovery_restart_max),
+                                 ticket{ticket::owner::recover, asked.call}});
+  }
+  one.report = std::move(report);
+  return std::nullopt;
+}
+
+}  // namespace artillery::detail

@@ -1,0 +1,207 @@
+// The pure rules of src/node/life_cycle.
+#include <chrono>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "catch.hpp"
+#include "node/life_cycle/copy_policy.hpp"
+#include "node/life_cycle/witnesses.hpp"
+
+namespace artillery::detail::life_cycle_tests {
+namespace {
+
+using namespace std::chrono_literals;
+
+node_id id(char name) {
+  return {1, static_cast<std::uint64_t>(name)};
+}
+
+std::vector<node_id> ids(std::string_view names) {
+  std::vector<node_id> all;
+  for (const char each : names) all.push_back(id(each));
+  return all;
+}
+
+/// A chain on disks. All named nodes run, and are healthy.
+struct reported_chain {
+  replication::view chain;
+  peer_reports reports;
+
+  reported_chain(std::string_view replicas, std::string_view voters, std::string_view running) {
+    chain.epoch = 5;
+    for (const node_id& each : ids(replicas)) chain.replicas.push_back({{each, 1}, {}});
+    for (const node_id& each : ids(voters)) chain.voters.push_back({{each, 1}, {}});
+    for (const char each : running) {
+      of(each) = {.can_host = true, .is_sound = true, .is_durable = true, .keeps_vote = true};
+      of(each).epoch = replicas.find(each) == std::string_view::npos ? 0 : chain.epoch;
+    }
+  }
+  peer_report& of(char name) { return reports[id(name)]; }
+  [[nodiscard]] release_verdict release(char name, std::size_t copies_min = 1) const {
+    release_request asked{id(name), copies_min};
+    for (const replication::member& each : chain.voters) {
+      if (reports.contains(each.id.node)) asked.voters.push_back(each.id.node);
+    }
+    return may_release(asked, chain, reports);
+  }
+};
+
+TEST_CASE("a node that the chain does not need may go at once", "[node][life]") {
+  const reported_chain all{"abc", "abc", "abcd"};
+  CHECK(all.release('a').is_safe());
+  CHECK(all.release('a', 2).is_safe());
+  CHECK(all.release('d').is_safe());
+}
+
+TEST_CASE("the last complete copy waits only if another node could take it", "[node][life]") {
+  reported_chain all{"ab", "", "abd"};
+  shortfall lacks = shortfall::copy;
+  SECTION("the other replica does not answer") {
+    all.reports.erase(id('b'));
+  }
+  SECTION("the other replica leaves, too") {
+    all.of('b').is_leaving = true;
+  }
+  SECTION("the other replica has no disk") {
+    all.of('b').is_durable = false;
+    lacks = shortfall::disk;
+  }
+  SECTION("the disk of the other replica is full") {
+    all.of('b').is_sound = false;
+    lacks = shortfall::health;
+  }
+  CHECK(all.release('a').lacks == lacks);
+  CHECK(all.release('a').successors == ids("d"));
+  all.chain.kept_out = ids("d");
+  CHECK_FALSE(all.release('a').is_worth_waiting());
+}
+
+TEST_CASE("a voter that the majority needs waits for a successor", "[node][life]") {
+  reported_chain all{"abd", "abc", "abd"};
+  CHECK(all.release('a').lacks == shortfall::vote);
+  CHECK(all.release('a').successors == ids("d"));
+  all.of('d').keeps_vote = false;
+  CHECK_FALSE(all.release('a').is_worth_waiting());
+}
+
+TEST_CASE("nodes that leave neither rely on each other nor wait for each other", "[node][life]") {
+  for (unsigned leaving = 1; leaving < 16; ++leaving) {
+    reported_chain all{"abc", "abc", "abcd"};
+    std::set<node_id> leavers;
+    for (unsigned i = 0; i < 4; ++i) {
+      const char name = static_cast<char>('a' + i);
+      all.of(name).is_leaving = (leaving >> i & 1U) != 0;
+      if (all.of(name).is_leaving) leavers.insert(id(name));
+    }
+    for (const node_id& each : leavers) {
+      const release_verdict verdict = all.release(static_cast<char>(each.low));
+      for (const node_id& other : verdict.holders) CHECK_FALSE(leavers.contains(other));
+      for (const node_id& other : verdict.successors) CHECK_FALSE(leavers.contains(other));
+    }
+  }
+}
+
+TEST_CASE("the best copy has a complete log, and then the latest committed record", "[node][life]") {
+  reported_chain all{"", "", "abc"};
+  all.of('a').last = {4, 90};
+  all.of('b').last = {4, 95};
+  all.of('b').commit = 90;
+  CHECK(best_copy(id('a'), all.reports) == id('a'));
+  all.of('c').last = {5, 80};
+  all.of('c').commit = 80;
+  CHECK(best_copy(id('a'), all.reports) == id('c'));
+  all.of('b').log = log_copy::complete;
+  CHECK(best_copy(id('a'), all.reports) == id('b'));
+}
+
+TEST_CASE("a report survives its encoding, and a cut one is refused or read as that of 0.4", "[node][life]") {
+  const peer_report sent{.known = {7, {1, 3}}, .lineage = {7, 3, 3, 900, {5, 6}}, .missing = {"db1"}, .commit = 6};
+  const bytes encoded = encode_peer_report(sent);
+  const auto read = decode_peer_report(std::string{encoded.text()} + "a later field");
+  REQUIRE(read);
+  CHECK(encode_peer_report(*read) == encoded);
+  for (std::size_t size = 1; size < encoded.size(); ++size) {
+    if (const auto cut = decode_peer_report(encoded.text().substr(0, size))) {
+      CHECK(cut->runs == peer_report::release::of_0_4);
+      CHECK(cut->lineage == lineage{});
+    }
+  }
+}
+
+TEST_CASE("only a later recovery of the same origin supersedes a chain", "[node][life]") {
+  const lineage first = lineage::of_first(1);
+  const lineage recovered{2, 1, 1, 100};
+  const lineage concurrent{3, 1, 1, 101};
+  CHECK(recovered.supersedes(first));
+  CHECK(concurrent.supersedes(recovered));
+  CHECK_FALSE(recovered.supersedes(concurrent));
+  CHECK_FALSE(recovered.supersedes(lineage::of_first(9)));  // such as a restored backup
+  CHECK_FALSE(lineage::of_first(9).supersedes(first));
+
+  std::string file{encode_lineage(recovered).text()};
+  CHECK(decode_lineage(as_bytes(file)) == recovered);
+  file[3] ^= 1;
+  CHECK(decode_lineage(as_bytes(file)) == lineage{});
+}
+
+/// Node a accuses its last peer b. Node c is the witness.
+struct accusing_node {
+  replication::replica_status own;
+  witnesses accuser;
+  time_point now{1h};
+
+  accusing_node() { own.accused = ids("b"); }
+  /// Returns the answer of a node with this replica. Its own probes are answered by `reached`.
+  std::string testimony_of(char name, const bytes& question, const replication::replica_status& replica,
+                           std::string_view reached) const {
+    witnesses asked;
+    membership::query query;
+    query.payload = question;
+    asked.on_question(query);
+    witness_step step{id(name), now, {&replica}};
+    asked.update(step);
+    std::vector<std::pair<node_id, std::string>> answers;
+    for (const node_id& each : ids(reached)) answers.emplace_back(each, "");
+    if (!step.queries.empty()) asked.on_answers(step.queries.front().number, answers);
+    asked.update(step);
+    return std::string{step.answers.at(0).second.text()};
+  }
+  /// Runs a round in which these nodes answer. Returns whether it confirms the accusation.
+  bool round(std::string_view answering, std::string_view reached_by_c, bool does_b_serve = true) {
+    now += 1s;
+    witness_step step{id('a'), now, {&own}, ids("bc")};
+    accuser.update(step);
+    const witness_step::query asked = step.queries.at(0);
+    replication::replica_status other;
+    other.role = does_b_serve ? replication::role::tail : replication::role::none;
+    std::vector<std::pair<node_id, std::string>> answers;
+    for (const char each : answering)
+      answers.emplace_back(id(each), testimony_of(each, asked.payload, other, reached_by_c));
+    accuser.on_answers(asked.number, answers);
+    accuser.update(step);
+    return !step.confirmed.empty();
+  }
+};
+
+TEST_CASE("one round confirms the failure of a replica that is down or does not serve", "[node][life]") {
+  CHECK(accusing_node{}.round("c", ""));
+  CHECK(accusing_node{}.round("bc", "b", false));
+}
+
+TEST_CASE("a host that loses packets gets no confirmation against a healthy replica", "[node][life]") {
+  accusing_node a;
+  for (int i = 0; i < 50; ++i) {
+    for (const char* answering : {"bc", "c", "", "b", "bc"}) CHECK_FALSE(a.round(answering, "b"));
+  }
+}
+
+TEST_CASE("a lasting fault between two replicas is confirmed in the end", "[node][life]") {
+  accusing_node a;
+  int rounds = 1;
+  while (rounds < 100 && !a.round("c", "b")) ++rounds;
+  CHECK(rounds == 16);
+}
+
+}  // namespace
+}  // namespace artillery::detail::life_cycle_tests
