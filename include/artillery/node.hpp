@@ -59,7 +59,7 @@ using recover_signature = void(std::error_code, recovery_report);
 ///     node.async_run(…);                                       // owns all background work
 ///     co_await node.async_put("limit", "100", use_awaitable);  // waits until the chain is formed
 ///
-/// docs/reference/node.md explains how a chain is formed, and what happens when a node fails.
+/// docs/reference/node.md explains how a chain is formed, and docs/operating/life-cycle.md how it changes.
 ///
 /// Thread safety: all member functions may be called from any thread until the destructor begins. Completion handlers
 /// run on their associated executors. The default is the node's executor.
@@ -124,8 +124,8 @@ public:
   /// other members, and ends `async_run`.
   ///
   /// A node that the cluster needs first waits until another one has taken its place, for at most `how.timeout()`. It
-  /// is needed for the last complete copy of a chain, for `replicas_min`, or for the majority of the voters. It serves
-  /// requests meanwhile. If no running node could take its place, it does not wait: data that is only in its memory is
+  /// is needed for the last complete copy of a chain, the majority of the voters, or (with one chain) `replicas_min`.
+  /// It serves meanwhile. If no running node could take its place, it does not wait: data that is only in its memory is
   /// then lost. The log and `node_status::leave_remark` explain what the node waits for. The leader of a
   /// `replicated_log` resigns, so its accepted entries finish. With `how.force()`, the node leaves at once.
   /// With a `replicated_log`, a copy includes a complete machine. So let the log run until this call completes.
