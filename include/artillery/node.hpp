@@ -486,8 +486,8 @@ public:
   /// Errors, after which nothing has changed: errc::has_quorum (the cluster needs no recovery); errc::stale_epoch (a
   /// running node has a more complete copy: call the function there); errc::not_serving (this node has no copy, or no
   /// shared chain); errc::unknown_key; errc::already_running; errc::invalid_argument (the timeout is not above 0).
-  /// Other errors: those of `async_force_chain`, `async_change_chain` and `chains::async_rebuild`.
-  /// Cancellation: none.
+  /// Other errors: errc::chain_stopped (some of many chains must be recovered at other nodes), and those of
+  /// `async_force_chain`, `async_change_chain` and `chains::async_rebuild`. Cancellation: none.
   template <class Token>
   auto async_recover(const recover_options& how, Token&& token) {
     return initiate<detail::recover_signature, start_recover>(std::forward<Token>(token), how);

@@ -81,6 +81,7 @@ restart_plan plan_restarts(const status& surveyed, const std::set<std::size_t>& 
   if (plan.chains.empty() && elsewhere.empty())
     return {errc::has_quorum, {recovery_kind::none, "the table and all chains serve; nothing was changed"}};
   plan.report.kind = recovery_kind::restart;
+  plan.is_partial = !elsewhere.empty();
   if (plan.chains.empty()) plan.error = plan.report.fuller_copy.is_none() ? errc::not_serving : errc::stale_epoch;
   plan.report.explanation =
       (plan.chains.empty()

@@ -25,6 +25,7 @@ struct restart_plan {
   std::error_code error{};
   recovery_report report{};
   std::vector<std::size_t> chains{};  ///< to restart at this node
+  bool is_partial = false;            ///< other lost chains must be recovered elsewhere
 };
 /// Restarts the lost chains of which this node has the best copy. `surveyed`: after `find_fuller_copies`. `hosted`: the
 /// chains that have a replica at this node.

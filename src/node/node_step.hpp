@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "node/chain_lives.hpp"
+#include "node/life_cycle/peer_report.hpp"
 #include "node/node_actions.hpp"
 #include "node/node_facts.hpp"
 
@@ -48,6 +49,7 @@ public:
   const chain_lives lives;
   node_output& out;
   bool is_leaving = false;
+  recovery_stage recovery = recovery_stage::none;
   std::set<node_id> others_leaving;        ///< they have asked to be dropped; set by the core
   detail::lineage lineage;                 ///< set by `succession`
   std::uint64_t genesis = 0;               ///< of the chain that the node uses, or used last; set by `size_keeper`

@@ -2,12 +2,14 @@
 
 import itertools
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from cluster import keep_checking
 from harness import check, wait_until
 
 # Versions rise from one chain to the next if their starts are this many seconds apart (docs/internals/register.md).
 RESOLUTION = 1.1
+STOPPED = r"\nchain .*serves nothing"
 # A restore begins at least this many steps of the clock after its backup.
 STEPS_AFTER_BACKUP = 3
 COMPACTED = 9
@@ -20,8 +22,6 @@ def numbers(version):
 def end_chain(cluster, founded_by):
     wait_until("the next chain gets a later time", lambda: time.monotonic() > founded_by + RESOLUTION)
     cluster.cut_power()
-
-STOPPED = r"\nchain .*serves nothing"
 
 
 def test_the_only_copy_that_is_left_can_be_forced_though_it_is_older(cluster):
@@ -110,10 +110,23 @@ def test_the_operator_chooses_between_a_recovery_and_a_majority_that_went_on(clu
         for node in (a, b, c):
             value = b"recovered" if keeps_recovery else b"apart"
             wait_until(f"{node.name} reads the kept data", lambda: node.ask("get", key="key").get("value") == value)
-        check(any(each.metric("replication.alarms") for each in ([b, c] if keeps_recovery else [a])), "the other writes were not set aside")
+        check(any(each.metric("replication.alarms") for each in (a, b, c) if each not in kept), "nothing was set aside")
         cluster.cut_power()
         for node in (a, b, c):
             node.wipe()
+
+
+def test_one_of_two_simultaneous_recoveries_is_refused(cluster):
+    nodes = cluster.nodes[:5]
+    cluster.start(*nodes, expect=5)
+    nodes[0].fill(5)
+    wait_until("all are replicas", lambda: len(cluster.replicas(nodes[0])) == 5)
+    cluster.cut_power(*nodes[2:])
+    with ThreadPoolExecutor() as pool:
+        codes = pool.map(lambda node: node.run("recover", "--yes", codes=(0, 1)).returncode, nodes[:2])
+    check(sorted(codes) == [0, 1], "both recoveries succeed, or none")
+    for node in nodes[:2]:
+        node.check_objects(5)
 
 
 def test_fencing_tokens_rise_each_time_a_backup_is_restored(cluster):

@@ -301,6 +301,7 @@ def one_chain():
     refuses(a, ["chain", "resize", "1", "--keep", "nobody"], 1, "there is no member 'nobody'")
     b = start("b", expect="2")
     shows(b, "artillery resize")
+    check("critical" not in text_of(a, "status"), "an ordinary growth shows a critical finding")
     grown = json_of(a, "chain", "resize", "2", "--wait", *WAIT)
     check((grown["size"], grown["former_size"], len(grown["replicas"])) == (2, 1, 2), f"a lone node grows: {grown}")
     status = json_of(a, "status")

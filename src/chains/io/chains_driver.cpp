@@ -156,12 +156,16 @@ void chains_driver::restart_lost_chains(bool is_confirmed, recovery_handler done
             if (replica_of(i) != nullptr) hosted.insert(i);
           }
           restart_plan plan = plan_restarts(survey.surveyed, hosted);
-          if (!is_confirmed) plan.chains.clear();
+          if (!is_confirmed) return done(plan.error, std::move(plan.report));
           restart_each(std::move(plan), done);
         });
 }
 
 void chains_driver::restart_each(restart_plan plan, recovery_handler done) {
+  if (!plan.error && plan.chains.empty() && plan.is_partial) {
+    plan.error = errc::chain_stopped;
+    plan.report.explanation = "only some of the lost chains were recovered. " + plan.report.explanation;
+  }
   if (plan.error || plan.chains.empty()) return done(plan.error, std::move(plan.report));
   const std::size_t chain = plan.chains.back();
   plan.chains.pop_back();

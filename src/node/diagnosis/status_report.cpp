@@ -41,6 +41,9 @@ void add_data_chains(const data_chains_health& chains, node_status& status) {
 void add_remote(const examined_node& node, std::vector<finding>& all) {
   const std::size_t own = all.size();
   for (const finding& each : node.report.remote) {
+    // The other nodes wait for the resize that `private_chain` advises.
+    const bool waits = each.code == finding_code::no_chain || each.code == finding_code::table_unavailable;
+    if (waits && node.facts.is_private && node.has_chain()) continue;
     if (each.chain && *each.chain >= node.settings.chains) continue;  // of a member with other settings
     const auto is_same = [&each](const finding& known) {
       return known.code == each.code && known.chain == each.chain &&

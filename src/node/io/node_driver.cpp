@@ -433,6 +433,10 @@ void node_impl::recover(const recover_options& how, completion<recover_signature
     return when_over(errc::invalid_argument, {recovery_kind::none, std::string{invalid_timeout_remark}});
   net::submit(shared_from_this(), [how, when_over = std::move(when_over)](node_impl& self) mutable {
     if (!self.is_up()) return when_over(errc::not_running, {recovery_kind::none, std::string{down_remark}});
+    // With many chains, a chain whose replicas merely have other keys would look lost.
+    if (self.modules_.chains != nullptr && !how.ignores_other_keys &&
+        !lives_of(settings_of(self.modules_.config), self.modules_.facts()).key_mismatches().empty())
+      return when_over(errc::unknown_key, {recovery_kind::none, explain_failed_recovery(errc::unknown_key)});
     const call_id call = self.next_call_++;
     self.recoveries_.add(call, std::move(when_over));
     if (self.modules_.chains != nullptr) {

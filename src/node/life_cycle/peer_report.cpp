@@ -57,7 +57,7 @@ bytes encode_peer_report(const peer_report& report) {
   for (const bool each : {report.is_leaving, report.is_blocked, report.keeps_vote, report.holds_log})
     out.put(static_cast<std::uint8_t>(each));
   const std::size_t missing = std::min(report.missing.size(), missing_max);
-  out.put(static_cast<std::uint8_t>(report.log)).put_varint(missing);
+  out.put(static_cast<std::uint8_t>(report.recovery)).put(static_cast<std::uint8_t>(report.log)).put_varint(missing);
   for (std::size_t i = 0; i < missing; ++i) out.put_sized(report.missing[i].substr(0, missing_size_max));
   return bytes::copy(text);
 }
@@ -86,6 +86,7 @@ std::optional<peer_report> decode_peer_report(std::string_view text) {
     *each = in.take_varint();
   for (bool* each : {&report.is_leaving, &report.is_blocked, &report.keeps_vote, &report.holds_log})
     *each = in.take<bool>();
+  report.recovery = std::min(static_cast<recovery_stage>(in.take<std::uint8_t>()), recovery_stage::acts);
   report.log = static_cast<log_copy>(in.take<std::uint8_t>());
   if (report.log > log_copy::complete) report.log = log_copy::incomplete;
   report.missing.resize(in.take_count(missing_max, 1));

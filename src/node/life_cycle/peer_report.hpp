@@ -23,6 +23,9 @@ enum class log_copy : std::uint8_t {
   complete
 };
 
+/// How far a confirmed recovery at a node has come.
+enum class recovery_stage : std::uint8_t { none, compares, acts };
+
 /// What a node reports about its part in a chain. All decisions on copies and votes are made from these reports.
 struct peer_report {
   /// Older releases report less: see `peer_survey`.
@@ -42,6 +45,7 @@ struct peer_report {
   std::size_t replicas_min = 1;
   bool can_host = false;  ///< it can have a replica, and does not leave
   bool is_leaving = false;
+  recovery_stage recovery = recovery_stage::none;
   bool is_blocked = false;  ///< its disk or its store does not work
   bool is_sound = false;    ///< it is not blocked, and can write its vote
   bool is_durable = false;  ///< its replica writes to a disk

@@ -81,7 +81,8 @@ std::optional<call_result> drain_procedure::release(drain& one, const peer_repor
   // An absent node holds nothing that another one could fetch.
   const release_verdict verdict = reports.contains(one.node) ? may_release(asked, chain, reports) : release_verdict{};
   if (verdict.is_safe()) {
-    request(one, replication::view_change::remove(one.node), step);
+    // Only from the view that was judged, since another drain may rely on this node.
+    request(one, {replication::view_change::kind::remove, one.node, chain.epoch}, step);
   } else if (verdict.is_worth_waiting()) {
     admit_successor(verdict.successors, one.requests_at, step);
   } else {

@@ -134,13 +134,20 @@ std::optional<release_verdict> leave_procedure::judge(request& own, node_step& s
 
 void leave_procedure::decide(request& own, node_step& step) {
   const auto verdict = judge(own, step);
+  if (!verdict && own.survey.error() && step.has_reached(own.until)) {
+    step.log(log_level::error, "this node stays, since it cannot ask the others: " + own.survey.error().message());
+    complete(own, errc::timed_out, step);
+    return request_.reset();
+  }
   if (!verdict) return;
   const replication::view& chain = step.newest_view();
   const bool is_last_copy = verdict->holders.empty() && verdict->lacks != shortfall::vote;
   const bool is_overdue = step.has_reached(own.until);
-  // Only the last copy is worth an endless wait for a successor that does not join.
+  // Only the last copy is worth an endless wait, and none on a disk while no majority can admit its successor.
   const bool is_in_vain = step.has_reached(own.since + leave_options::default_timeout) && chain.learners.empty();
-  const bool waits = verdict->is_worth_waiting() && (is_last_copy || !(is_overdue || is_in_vain));
+  const bool returns_later = step.settings.stores_objects && !has_majority(chain, step.lives);
+  const bool waits =
+      verdict->is_worth_waiting() && (is_last_copy ? !(is_in_vain && returns_later) : !(is_overdue || is_in_vain));
   if (waits && is_overdue) {
     keep_place(own, step);
     step.log(log_level::error, std::string{last_copy_stays_advice} + note_on_root(step.settings));

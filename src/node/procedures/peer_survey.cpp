@@ -121,6 +121,7 @@ peer_report own_report(const node_step& step) {
       .replicas_min = step.settings.replicas_min,
       .can_host = step.settings.has_replica() && !here.disk_failed && !step.is_leaving && !step.lineage.is_stopped,
       .is_leaving = step.is_leaving,
+      .recovery = step.recovery,
       .is_blocked = here.is_storage_blocked(),
       .is_sound = !here.is_storage_blocked() && (votes.voted_genesis == 0 || votes.votes),
       .is_durable = step.settings.stores_objects,

@@ -13,6 +13,8 @@ namespace artillery::detail {
 namespace {
 
 constexpr duration share_retry = std::chrono::seconds{1};
+/// The former node of this machine counts as failed by then. A namesake that fails later was another machine.
+constexpr duration namesake_fails_within = std::chrono::minutes{1};
 
 /// The first epoch of a chain and the incarnation of a replica both begin with the time of day. The low 20 bits of the
 /// epoch are drawn, so the times are compared to about a second.
@@ -24,14 +26,14 @@ bool began_before(std::uint64_t epoch, std::uint64_t incarnation) noexcept {
 /// A node of a shared chain may have kept `expect` 1, and lost its directory. The chain then misses a node like this
 /// one, or has a stored size and is older than the private chain. Beside any other chain, a lone node serves as in
 /// earlier releases.
-bool supersedes_private_chain(const peer_report& shared, const node_step& step) {
+bool supersedes_private_chain(const peer_report& shared, bool is_new, const node_step& step) {
   const replication::replica_status& here = step.facts.replica;
   const auto is_own = [&](const std::string& missing) {
-    return missing == to_string(step.settings.id) || missing == step.facts.self.name ||
+    return missing == to_string(step.settings.id) || (is_new && missing == step.facts.self.name) ||
            missing == to_string(step.facts.self.at);
   };
   // A root is written to at once, so it does not show whether the data chains are empty.
-  const bool may_be_empty = here.last == 0 || step.settings.chains != 0;
+  const bool may_be_empty = is_new && (here.last == 0 || step.settings.chains != 0);
   const bool is_older = began_before(shared.view_epoch, here.self.incarnation);
   if (mutant(node_mutation::lone_node_ignores_chain) && !may_be_empty) return false;
   return std::ranges::any_of(shared.missing, is_own) || (shared.known.size.serial != 0 && (may_be_empty || is_older));
@@ -92,10 +94,11 @@ bool private_register::check_shared_chains(node_step& step) {
     return has_data || !step.facts.has_seeds || !step.lives.others().empty() ||
            step.has_reached(started_at_ + step.settings.settle);
   const auto reports = survey_.poll(members, {ticket::owner::private_check}, step);
-  if (!reports) return has_surveyed_ || has_data;
-  has_surveyed_ = true;
+  if (!reports) return met_at_ || has_data;
+  met_at_ = met_at_.value_or(step.now);
+  const bool is_new = step.now < *met_at_ + namesake_fails_within;
   for (const auto& [who, report] : *reports) {
-    if (!step.lives.is_own(who) && supersedes_private_chain(report, step))
+    if (!step.lives.is_own(who) && supersedes_private_chain(report, is_new, step))
       conflict_ = conflict_with_shared(who, report, step);
   }
   return !conflict_;

@@ -34,7 +34,7 @@ private:
   random random_;
   time_point started_at_;
   peer_survey survey_{{.interval = std::chrono::seconds{1}}};
-  bool has_surveyed_ = false;
+  std::optional<time_point> met_at_;  ///< of the first reports from a shared chain
   std::optional<chain_conflict> conflict_;
   bool has_advised_ = false;
   bool is_founded_ = false;

@@ -86,7 +86,14 @@ std::string describe_step(recovery_kind kind, const node_step& step, const recov
          " Nodes behind a network partition serve the old chain until they reach this one.";
 }
 
-std::string explain_failed_step(std::error_code error) {
+call_result result_of_recovery(std::error_code error, recovery_report report) {
+  if (error) report.explanation = explain_failed_recovery(error);
+  return {.error = error, .recovery = std::move(report)};
+}
+
+}  // namespace
+
+std::string explain_failed_recovery(std::error_code error) {
   if (error == errc::has_quorum)
     return "a majority of the voters answers, so the chain repairs itself; nothing was changed. See the status";
   if (error == errc::chain_in_use)
@@ -98,16 +105,11 @@ std::string explain_failed_step(std::error_code error) {
   if (error == errc::not_serving)
     return "this node has no copy of a shared chain; nothing was changed. Run the recovery at a node with a copy, or "
            "restore a backup";
-  if (error == errc::already_running) return "another recovery runs at this node: wait for it";
+  if (error == errc::already_running)
+    return "another recovery runs, or has already replaced the chain of this node; nothing was changed. See the "
+           "status";
   return "the recovery has failed (" + error.message() + "): see the status and the log of this node, and retry";
 }
-
-call_result result_of_recovery(std::error_code error, recovery_report report) {
-  if (error) report.explanation = explain_failed_step(error);
-  return {.error = error, .recovery = std::move(report)};
-}
-
-}  // namespace
 
 void recover_procedure::begin(const recover_call& call, time_point now) {
   recoveries_.push_back({call, deadline_after(now, call.how.timeout).value_or(time_point::max())});
@@ -135,6 +137,10 @@ void recover_procedure::update(node_step& step, const recovery_parts& parts) {
     result->call = each.asked.call;
     step.out.results.push_back(*std::move(result));
   }
+  for (const recovery& each : recoveries_) {
+    if (each.asked.how.is_confirmed)
+      step.recovery = std::max(step.recovery, each.report ? recovery_stage::acts : recovery_stage::compares);
+  }
 }
 
 void recover_procedure::complete_forces(node_step& step) {
@@ -157,6 +163,15 @@ std::optional<call_result> recover_procedure::advance(recovery& one, node_step& 
   if (!only_restarts && !step.has_reached(started_at_ + running_nodes_known_after)) return std::nullopt;
   const auto all = one.survey.poll(step.lives.others(), {ticket::owner::recover, one.asked.call}, step);
   if (!all) return std::nullopt;
+  const auto has_recovered = [&](const auto& each) { return each.second.lineage.supersedes(step.lineage); };
+  if (parts.successor.is_joining() || (!parts.successor.is_stopped() && std::ranges::any_of(*all, has_recovered)))
+    return result_of_recovery(only_restarts ? errc::chain_in_use : errc::already_running, {});
+  // Each node reports its recovery before it asks. So of two at once, one sees the other, and the lower id goes first.
+  for (const auto& [who, other] : *all) {
+    if (other.recovery == recovery_stage::none || step.lives.is_own(who) || !one.asked.how.is_confirmed) continue;
+    if (other.recovery == recovery_stage::compares && step.settings.id < who) return std::nullopt;
+    return result_of_recovery(only_restarts ? errc::chain_in_use : errc::already_running, {});
+  }
   const peer_reports reports = reports_of_own_chain(*all, step);
   recovery_report report = compare_copies(reports, step);
   report.kind = only_restarts ? recovery_kind::restart : needed_step(reports, step, parts);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "node/node_step.hpp"
@@ -24,6 +25,8 @@ struct recovery_parts {
   force_procedure& force;
   succession& successor;
 };
+
+[[nodiscard]] std::string explain_failed_recovery(std::error_code error);
 
 /// Compares the copies of all running nodes, chooses the step that ends the outage of the node's own chain, and takes
 /// it.

@@ -73,7 +73,7 @@ bool holds_more_than(const lineage& successor, const peer_report& of) {
   return of.last.epoch > successor.fork.epoch || (of.epoch != 0 ? of.commit : of.last.seq) > successor.fork.seq;
 }
 
-/// Nodes that have stopped still count.
+/// Nodes that have stopped still count, and so do those whose answer is late.
 bool has_own_majority(const peer_reports& reports, const node_step& step) {
   std::vector<node_id> voters = step.facts.votes.voters;
   if (const replication::view& chain = step.newest_view(); !chain.voters.empty()) {
@@ -82,7 +82,8 @@ bool has_own_majority(const peer_reports& reports, const node_step& step) {
   }
   const auto takes_part = [&](const node_id& who) {
     const auto found = reports.find(who);
-    if (found == reports.end()) return step.lives.is_own(who);
+    if (found == reports.end())
+      return step.lives.is_own(who) || (step.lives.is_alive(who) && step.lives.genesis_of(who) == step.lineage.genesis);
     const peer_report& other = found->second;
     return (other.runs == peer_report::release::current ? other.lineage.genesis : step.lives.genesis_of(who)) ==
            step.lineage.genesis;

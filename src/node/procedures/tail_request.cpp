@@ -52,7 +52,8 @@ void serve_tail_request(const membership::message& request, node_step& step) {
   if (!node) return;
   for (const auto& [kind, word] : change_words) {
     if (text.starts_with(std::to_string(here.view.epoch) + std::string{word}))
-      step.act(action::change_view{{kind, *node}, tail_request_timeout});
+      step.act(
+          action::change_view{{kind, *node, kind == change_kind::remove ? here.view.epoch : 0}, tail_request_timeout});
   }
 }
 

@@ -66,8 +66,10 @@ void voter_keeper::update(node_step& step) {
   const auto next = plan.next();
   mover_.update(plan.outgoing(), next.has_value(), step);
   if (!next) return report_unknown_successors(plan, roll, step);
-  step.pending.push_back(next->summary + (last_error_ ? " (last attempt: " + last_error_.message() + ')' : ""));
   const bool is_head = step.is_chain_replica() && chain.replicas.front().id == step.facts.replica.self;
+  // A head of release 0.4 leaves such a vote where it is. Whoever waits for the chain to settle asks the head, too.
+  if (is_head || !next->follows_replica)
+    step.pending.push_back(next->summary + (last_error_ ? " (last attempt: " + last_error_.message() + ')' : ""));
   const bool resigns = is_own_vote_unwritable(step) && lists_node(chain.voters, step.settings.id) &&
                        !lists_node(next->next, step.settings.id);
   if ((is_head || resigns) && !proposed_ && step.has_reached(retry_at_)) hand_over(*next, roll, step);

@@ -87,7 +87,10 @@ std::optional<planned_voters> voter_plan::next() const {
     auto next = swap(each, chain_.voters);
     if (!next) continue;
     if (mutant(node_mutation::swaps_two_voters)) next = swap(outgoing_.back(), *next).value_or(*next);
-    return describe(*std::move(next), step_.lives.name_of(each.node) + reason_to_leave(each.why));
+    planned_voters plan = describe(*std::move(next), step_.lives.name_of(each.node) + reason_to_leave(each.why));
+    plan.follows_replica =
+        each.why == outgoing_voter::ground::no_replica || each.why == outgoing_voter::ground::guards_zone;
+    return plan;
   }
   return grow();
 }

@@ -26,6 +26,7 @@ struct outgoing_voter {
 struct planned_voters {
   std::vector<replication::member> next;  ///< as in `voter_hand_over::to`
   std::string summary;                    ///< for the log and the status
+  bool follows_replica = false;
 };
 
 /// Chooses the next voters of the newest view, within one step. docs/internals/node.md has the rules.

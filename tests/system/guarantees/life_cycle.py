@@ -132,5 +132,5 @@ def unstable_node_needed(cell):
         if crash < 4:
             cell.wait_until("it has rejoined", lambda: cell.runs_on(head, middle, tail), 90)
     middle.kill()
-    cell.wait_until("each chain has two copies", lambda: all(set(each) == {head, tail} for each in cell.chains(head)), 15)
+    cell.wait_until("it is a replica", lambda: all(set(each) == {head, tail} for each in cell.chains(head)), 15)
     middle.start()
