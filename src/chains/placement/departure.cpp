@@ -16,8 +16,9 @@ namespace {
 
 /// Without a table, no replica can withdraw. The others then drop it when it is gone.
 constexpr duration withdrawal_time_max = std::chrono::seconds{2};
-/// Time for a replica that was dropped to notify its tail, which then need not wait for its lease.
 constexpr duration departure_interval = std::chrono::milliseconds{50};
+/// Time for a replica that was dropped to notify its tail, which then need not wait for its lease.
+constexpr duration departure_notice_time = std::chrono::milliseconds{200};
 
 /// The tags and the table show what `may_release` needs, so no node is asked.
 detail::peer_reports reports_on(std::size_t chain, const replication::view& view, const table_rows& table,
@@ -67,7 +68,8 @@ void departure::update(const table_rows& table, const host_list& hosts, bool has
   remark_ = only_here.empty() ? "" : "waiting until another node has a copy of these chains: " + only_here;
   at.wake_after(departure_interval);
   if (only_here.empty()) {
-    if (!withdraws || at.is_due(alone_until_ + withdrawal_time_max)) complete({}, at);
+    if (withdraws) notifies_until_ = at.now() + departure_notice_time;
+    if (at.is_due(std::min(notifies_until_, alone_until_ + withdrawal_time_max))) complete({}, at);
     return;
   }
   alone_until_ = at.now();

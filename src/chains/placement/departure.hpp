@@ -33,6 +33,7 @@ private:
   std::optional<time_point> since_;
   time_point until_{};
   time_point alone_until_{};  // when it last held the only copy of a chain
+  time_point notifies_until_{};
   bool is_forced_ = false;
   std::string remark_;
 };

@@ -14,7 +14,7 @@ add_test(NAME "guarantees: the checker notices wrong answers"
   COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/ledger_test.py")
 
 foreach(cell IN ITEMS all-full-then-deleted/one backup-offline/one-rocksdb majority-lost/many table-lost/many-rocksdb-etcd
-    disk-slow/machine-memory disk-lost/machine-disk)
+    disk-slow/machine-memory disk-lost/machine-disk scale-in/many all-replaced-twice/one)
   add_test(NAME "guarantees: ${cell}" COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/run.py" ${cell}
     --build "${PROJECT_BINARY_DIR}")
   set_tests_properties("guarantees: ${cell}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 420 LABELS network)

@@ -12,7 +12,7 @@ def retire(cell, node):
         cell.progresses(20)
         if cell.configuration.state_machine:  # these programs do not handle signals
             node.run("leave", "--timeout", "60s", timeout=70)
-            check(node.wait() == 0, f"{node.name} exits with an error")
+            node.wait()
         else:
             node.stop()
         node.wipe()

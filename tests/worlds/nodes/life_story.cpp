@@ -67,6 +67,12 @@ void life_story::retire(machine& at) {
   checks_.check_keys();
 }
 
+bool life_story::await_contact() {
+  const auto has_met = [this](const machine& at) { return at.process->status().members >= machines_.size(); };
+  return checks_.await("N1", 90s,
+                       [&] { return std::ranges::all_of(machines_, has_met) ? "" : "the nodes do not meet"; });
+}
+
 std::error_code life_story::run(const std::function<void(node_process::result_handler)>& call) {
   const auto error = std::make_shared<std::optional<std::error_code>>();
   call([this, error](const detail::call_result& result) {
@@ -131,9 +137,9 @@ void life_story::lose_packets() {
     machine& at = machines_[static_cast<std::size_t>(random_.below(machines_.size()))];
     const std::vector<std::uint64_t> since = checks_.epochs();
     cluster_.note("lossy_spells", at);
-    cluster_.hosts().set_loss(at.index, static_cast<std::uint32_t>(random_.between(100, 300)));
+    cluster_.hosts().set_loss(at.index, static_cast<std::uint32_t>(random_.between(100, 300)), random_.chance(1, 2));
     world_.run_for(8s);
-    cluster_.hosts().set_loss(at.index, 0);
+    cluster_.hosts().set_loss(at.index, 0, false);
     checks_.check_never_alone(at, since);
     // A restart ends the backoff of the nodes that were dropped.
     if (spell == 2) return;
@@ -184,7 +190,12 @@ void life_story::reimage_first_node() {
   const std::uint64_t epoch = cluster_.checks().newest_view().epoch;
   cluster_.lose_directory(first);
   world_.run_for(std::chrono::seconds{random_.below(20)});
+  const bool writes_apart = random_.chance(2, 3);
+  if (writes_apart) cluster_.partition({first.index});
   cluster_.start(first);
+  if (writes_apart) world_.run_for(5s);
+  cluster_.heal();
+  if (!await_contact()) return;
   const time_point contact = world_.now();
   world_.run_for(15s);
   checks_.check_one_chain(epoch, contact + 5s);
@@ -204,11 +215,7 @@ void life_story::recover_without_majority() {
   for (machine& each : machines_) cluster_.start(each);
   if (writes_apart) world_.run_for(15s);
   cluster_.heal();
-  const auto unmet = [this] {
-    const auto has_met = [this](const machine& at) { return at.process->status().members == machines_.size(); };
-    return std::ranges::all_of(machines_, has_met) ? "" : "the nodes do not meet";
-  };
-  if (!checks_.await("N1", 90s, unmet)) return;
+  if (!await_contact()) return;
   const time_point contact = world_.now();
   world_.run_for(10s);
   checks_.check_one_chain(epoch, contact + 5s);
@@ -268,16 +275,17 @@ void life_story::leave_as_leader() {
   const log_users::outcome term = log_.lead(leader);
   if (!world_.run_until([&term] { return term->has_value(); }, 10s) || (*term)->error)
     return cluster_.checks().fail("N4: no node leads");
-  std::vector<log_users::outcome> entries;
-  for (int i = 0; i < 5000 && leader.process != nullptr; ++i, world_.run_for(1ms)) {
+  for (machine& each : machines_) each.slow_down(20ms, world_.now() + 10s);
+  std::vector<log_users::outcome> accepted;
+  for (int i = 0; i < 5000 && leader.process != nullptr; ++i, world_.run_for(2ms)) {
     if (i == 100) leader.process->leave();
-    entries.push_back(log_.submit_with(leader, {.timeout = log_users::timeout, .term = (*term)->result.index}));
+    const log_users::outcome entry =
+        log_.submit_with(leader, {.timeout = log_users::timeout, .term = (*term)->result.index});
+    world_.run_for(1us);
+    if (!entry->has_value()) accepted.push_back(entry);
   }
-  const auto has_failed = [](const log_users::outcome& each) {
-    return each->has_value() && (*each)->error && (*each)->error != errc::not_leader;
-  };
-  if (const auto failed = std::ranges::find_if(entries, has_failed); failed != entries.end())
-    cluster_.checks().fail("N4: an entry of a leaving leader fails: " + (**failed)->error.message());
+  const auto has_failed = [](const log_users::outcome& each) { return !each->has_value() || (*each)->error; };
+  if (std::ranges::any_of(accepted, has_failed)) cluster_.checks().fail("N4: an entry of a leaving leader fails");
 }
 
 }  // namespace artillery::sim

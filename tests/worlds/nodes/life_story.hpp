@@ -54,6 +54,7 @@ private:
   void add(machine& at);
   /// Lets the node leave, waits for its exit, and destroys its disk.
   void retire(machine& at);
+  [[nodiscard]] bool await_contact();
   /// Returns the error of a call.
   std::error_code run(const std::function<void(node_process::result_handler)>& call);
   std::error_code recover_at(machine& at);

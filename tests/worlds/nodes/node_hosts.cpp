@@ -189,16 +189,16 @@ void node_hosts::set_chain_faults(std::size_t one, std::size_t other, const link
   }
 }
 
-void node_hosts::set_loss(std::size_t index, std::uint32_t loss) {
+void node_hosts::set_loss(std::size_t index, std::uint32_t loss, bool only_inbound) {
   const auto is_here = [&](host one) { return std::ranges::count(hosts_of_[index], one) != 0; };
   for (const auto& [at, here] : host_at_) {
     const auto port = static_cast<machine::port>(at.port());
     link_faults faults{.loss = loss};
     if (port != machine::port::membership && port != machine::port::voter)
-      faults.delay_mean += std::chrono::milliseconds{loss};
+      faults.delay_mean += std::chrono::milliseconds{3 * loss};
     for (const auto& each : host_at_) {
       if (!is_here(here) || is_here(each.second)) continue;
-      world_.set_faults(here, each.second, faults);
+      world_.set_faults(here, each.second, only_inbound ? link_faults{} : faults);
       world_.set_faults(each.second, here, faults);
     }
   }

@@ -46,7 +46,7 @@ public:
   /// Sets the faults between the data chains and their clients at two machines, in both directions.
   void set_chain_faults(std::size_t one, std::size_t other, const link_faults& faults);
   /// Lets a machine lose this many of a thousand packets. Its streams are delayed instead, as by retransmissions.
-  void set_loss(std::size_t index, std::uint32_t loss);
+  void set_loss(std::size_t index, std::uint32_t loss, bool only_inbound);
   /// In a third of the runs, lets time services slew the clocks of the machines. Call it before any time has passed.
   void draw_clocks(std::vector<machine>& machines);
 
