@@ -12,6 +12,7 @@ start() { # <name> <last byte of its address>
 can_stop() { call can-stop --name "$1" >/dev/null 2>&1; }
 writes() { call put "$2" "$2" --name "$1" --timeout 2s >/dev/null 2>&1; }
 advises() { call chain status --name "$1" 2>&1 | grep -q "artillery chain replace"; }
+votes() { call chain status --name a 2>&1 | grep -q "^voters .* $1 ("; }
 
 start a 11
 start b 12
@@ -22,8 +23,8 @@ writes a first || wrong "the chain takes no write"
 start d 14
 end "${process[c]}"
 rm -rf "${lab:?}/c"
-within 30 advises a || wrong "the status does not say how to replace c: $(call chain status --name a)"
-call chain replace c d --name a || wrong "c was not replaced"
+within 30 votes d || wrong "the vote does not follow the replica to d: $(call chain status --name a)"
+call chain replace c d --name a || wrong "the command of earlier releases fails"
 advises a && wrong "the status still says that c is gone: $(call chain status --name a)"
 call chain replace c d --name b || wrong "the command cannot be repeated"
 within 40 can_stop a || wrong "the chain is not complete with d: $(call chain status --name a)"

@@ -137,7 +137,8 @@ void life_story::lose_packets() {
     machine& at = machines_[static_cast<std::size_t>(random_.below(machines_.size()))];
     const std::vector<std::uint64_t> since = checks_.epochs();
     cluster_.note("lossy_spells", at);
-    cluster_.hosts().set_loss(at.index, static_cast<std::uint32_t>(random_.between(100, 300)), random_.chance(1, 2));
+    const bool only_inbound = random_.chance(1, 2);
+    cluster_.hosts().set_loss(at.index, static_cast<std::uint32_t>(random_.between(100, 300)), only_inbound);
     world_.run_for(8s);
     cluster_.hosts().set_loss(at.index, 0, false);
     checks_.check_never_alone(at, since);
