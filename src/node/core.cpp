@@ -265,7 +265,8 @@ void node_core::check_stops(node_step& step) {
 void node_core::recover_chain(node_step& step) {
   const chain_bootstrap& chain = formation_.bootstrap();
   const bool has_lost_data = recovery_.conflict().has_value();
-  recover_.update(step, {chain.chain() || chain.earlier(), has_lost_data, force_, succession_});
+  const bool lacks_majority = !report_.remark.empty() && report_.code == finding_code::no_majority;
+  recover_.update(step, {chain.chain() || chain.earlier(), has_lost_data, lacks_majority, force_, succession_});
   if (!settings_.has_replica() || step.facts.is_private) return;
   if (settings_.chains != 0) root_.update(step, chain, has_lost_data, succession_.is_detached(), force_);
   // A force replaces the register, which must not be left meanwhile.

@@ -61,6 +61,7 @@ recovery_report compare_copies(const peer_reports& reports, const node_step& ste
 recovery_kind needed_step(const peer_reports& reports, const node_step& step, const recovery_parts& parts) {
   if (parts.successor.is_stopped()) return recovery_kind::force;
   if (parts.has_lost_data) return recovery_kind::restart;
+  if (parts.lacks_majority) return recovery_kind::force;
   const replication::view& chain = step.newest_view();
   // Membership may not have noticed a loss yet. The force asks the voters themselves.
   const auto answers = [&](const replication::member& each) {

@@ -20,8 +20,9 @@ struct recover_call {
 
 /// The other parts of the core, as a recovery needs them.
 struct recovery_parts {
-  bool has_chain = false;      ///< the node uses a shared chain, or waits for that of its directory
-  bool has_lost_data = false;  ///< see `loss_recovery::conflict`
+  bool has_chain = false;       ///< the node uses a shared chain, or waits for that of its directory
+  bool has_lost_data = false;   ///< see `loss_recovery::conflict`
+  bool lacks_majority = false;  ///< by the diagnosis, which also knows the next voters of an unfinished hand-over
   force_procedure& force;
   succession& successor;
 };
