@@ -227,7 +227,8 @@ def lost_chain():
     refuses(c, ["chain", "restart", "--yes"], 1, "--chain INDEX")
     refuses(c, ["chain", "restart", "--chain", "3"], 1, "expected 0 to 2")
     refuses(c, ["chain", "restart", "--chain", lost, "--yes"], 1, "is not lost")
-    text_of(c, "leave", "--force", *WAIT)
+    c.kill()  # even in a forced leave, another node may get a copy in time
+    wait_until("a misses c", lambda: sum(node["present"] for node in json_of(a, "status")["chains"]["nodes"]) == 2)
     shows(a, f"no replica serves chain {lost}")
     refuses(a, ["scan", "--timeout", "200ms"], 4, f"no replica serves chain {lost}")
     refuses(a, ["chain", "restart", "--chain", lost], 8, "--yes", "No other agent that answered holds data")
