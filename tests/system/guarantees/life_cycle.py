@@ -71,7 +71,7 @@ def first_node_reimaged(cell):
     first.wipe()
     cell.continues_without(first, *others)
     first.start()
-    time.sleep(5)
+    time.sleep(5)  # a superseded chain may serve for this long after contact
     with cell.load():
         cell.progresses(200)
     first.kill()
@@ -102,7 +102,7 @@ def majority_returns(cell):
     recover_by_advice(cell)
     with cell.load(survivors):
         cell.cluster.start(*lost)
-        time.sleep(5)
+        time.sleep(5)  # a superseded chain may serve for this long after contact
     with cell.load():
         cell.operator.sees_health(follows_advice=True)
 
