@@ -15,6 +15,7 @@ from clusters.chain import ARTILLERY, Chain, agent_builds
 from clusters.etcd import ETCD, Etcd
 from clusters.failover_rows import SHARES_OF_LEADER, Results, failover_rows
 from clusters.failover_trial import FAULTS, STATES, Figures, Trial, run_trial
+from clusters.rolling_restart import rolling_rows
 from clusters.rows import ETCD_PEER, Run, file_system_of
 from clusters.site import executable, positive, run_program, some_of
 from harness import check
@@ -26,6 +27,8 @@ def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
     add = parser.add_argument
     add("--peers", action="store_true", help="also measure etcd's leader and follower")
+    add("--rolling", nargs="?", choices=["only", "also"], const="only",
+        help="count the full copies in a rolling restart; with 'also', after the failover trials")
     add("--times", type=positive, default=20, help=f"trials of a case; at most {FEW_TIMES} if no target needs it")
     for option, known in (("--faults", FAULTS), ("--positions", Chain.POSITIONS), ("--chains", STATES)):
         add(option, type=functools.partial(some_of, known), default=",".join(known), help="only these")
@@ -96,8 +99,11 @@ def main() -> None:
              file_system=file_system_of(given.dir)) as run:
         if given.peers:
             run.find_version(ETCD_PEER, given.etcd, "--version")
-        results = run_trials(given)
-        failover_rows(run, results, given.positions, given.large_mib)
+        results = {} if given.rolling == "only" else run_trials(given)
+        if results:
+            failover_rows(run, results, given.positions, given.large_mib)
+        if given.rolling:
+            rolling_rows(run, given, min(given.times, FEW_TIMES))
         failed = sum(not figures for figures in results.values())
         check(not failed, f"{failed} of {len(results)} trials have failed: see above, or keep their logs with --keep")
 
