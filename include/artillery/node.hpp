@@ -124,7 +124,7 @@ public:
   /// other members, and ends `async_run`.
   ///
   /// A node that the cluster needs first waits until another one has taken its place, for at most `how.timeout()`. It
-  /// is needed for the last complete copy of a chain, the majority of the voters, or (with one chain) `replicas_min`.
+  /// is needed for the last complete copy of a chain, the majority of the voters, or `replicas_min`.
   /// It serves meanwhile. If no running node could take its place, it does not wait: data that is only in its memory is
   /// then lost. The log and `node_status::leave_remark` explain what the node waits for. The leader of a
   /// `replicated_log` resigns, so its accepted entries finish. With `how.force()`, the node leaves at once.

@@ -14,4 +14,4 @@ artillery_library(chains SOURCES ${core_sources} ${io_sources} ${backup_sources}
 set_source_files_properties(${core_sources} PROPERTIES UNITY_GROUP core)
 set_source_files_properties(${io_sources} PROPERTIES UNITY_GROUP io)
 set_source_files_properties(${backup_sources} PROPERTIES UNITY_GROUP backup)
-set_target_properties(artillery_chains PROPERTIES UNITY_BUILD_MODE GROUP)
+set_target_properties(artillery_chains PROPERTIES UNITY_BUILD_MODE GROUP ARTILLERY_CORE_SOURCES "${core_sources}")

@@ -129,12 +129,12 @@ void core::update(const facts& now, output& out) {
   update_rebuild(at);
   const bool plans = halt_.empty() && planner::is_in_charge(table(), hosts_, at);
   if (halt_.empty() && has_news) publish_routes(at);
+  departure_.update(table(), hosts_, table_problem(now.now).empty(), at);
   if (halt_.empty() && settings_.hosts_replicas) host_replicas(at);
   if (settings_.hosts_replicas) report_to_planner(at);
   if (has_new_copy) note_drained();
   if (plans) planner_.update(copy_, hosts_, has_news, at);
   testify(at);
-  departure_.update(table(), hosts_, table_problem(now.now).empty(), at);
   calls_.update(copy_, hosts_, table_problem(now.now), at);
   if (!swaps_.empty()) swaps_.update(replicas_, table_problem(now.now), at);
   if (std::exchange(doubts_routes_, false) && doubted_at_ + retry_interval <= now.now) {
@@ -323,7 +323,7 @@ void core::host_replicas(step& at) {
   store_layout(at);
   if (stored_.id != table().cluster.id) return;
   rebuilt_.update(table(), hosts_, replicas_, at);
-  replicas_.update(copy_, hosts_, departure_.is_leaving(), at);
+  replicas_.update(copy_, hosts_, departure_, at);
 }
 
 void core::store_layout(step& at) {

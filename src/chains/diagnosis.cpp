@@ -186,7 +186,6 @@ std::string advise_drain(const status& known) {
 /// A chain can be restarted only at a node that has a replica of it. A drain gives it one.
 std::string advise_restart(const status& known, const host_list& hosts) {
   std::set<node_id> lost;
-  std::string restarts;
   std::string restores;
   std::size_t count = 0;
   for (std::size_t i = 0; i < known.chains.size(); ++i) {
@@ -194,14 +193,14 @@ std::string advise_restart(const status& known, const host_list& hosts) {
     const std::vector<node_id>& wanted = known.chains[i].wanted;
     if (std::ranges::none_of(wanted, [&](const node_id& each) { return hosts.is_present(each); }))
       lost.insert(wanted.begin(), wanted.end());
-    restarts += (count == 1 ? "`" : ", `") + ("artillery chain restart --chain " + std::to_string(i)) + '`';
-    restores += (count == 1 ? "`" : ", `") + ("artillery chain restore --chain " + std::to_string(i)) + " FILE`";
+    restores += (count == 1 ? "`" : ", `") + ("artillery restore FILE --chain " + std::to_string(i)) + '`';
   }
   const std::string drains = drain_commands(known, [&lost](const node_id& each) { return lost.contains(each); });
   return "Start the nodes that held the data, and wait for them. Only if it is lost for good, run " +
-         (drains.empty() ? "" : drains + ", and then ") + restarts +
-         " at the node with the most complete copy; other nodes refuse. Without a copy, a chain begins empty. If a "
-         "backup is newer than all copies, do not restart the chain, but run " +
+         (drains.empty() ? "" : drains + ", and then ") +
+         "`artillery recover` at the node with the most complete copy; other nodes refuse. Without a copy, a chain "
+         "begins empty. If a "
+         "backup is newer than all copies, do not recover, but run " +
          restores;
 }
 

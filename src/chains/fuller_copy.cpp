@@ -17,22 +17,20 @@ replica_report report_from(const node_id& node, std::size_t chain, const survey_
   return found == all->second.end() ? replica_report{} : *found;
 }
 
+/// A node that cannot report its copy may have the best one.
 std::optional<held_copy> fuller_than(const replica_report& own, std::size_t chain, const node_id& self,
                                      const survey_answers& answers, const std::vector<host_status>& hosts) {
-  replication::version newest = own.last.value_or(replication::version{});
-  std::optional<held_copy> fuller;
+  detail::peer_reports reports{{self, {.last = own.last.value_or(replication::version{})}}};
+  std::optional<held_copy> unranked;
   for (const host_status& each : hosts) {
     if (each.id == self || (!each.is_present && !each.has_answered)) continue;
     const replica_report other = report_from(each.id, chain, answers);
-    if (other.last && is_fuller(*other.last, newest)) {
-      newest = *other.last;
-      fuller = held_copy{each.id, newest.seq};
-    }
-    const bool has_unranked_data = !other.last && other.usage.objects != 0;
-    if (!fuller && (!each.has_answered || other.is_reading || other.has_failed || has_unranked_data))
-      fuller = held_copy{each.id};
+    if (other.last) reports[each.id] = {.last = *other.last, .commit = other.last->seq};
+    if (!each.has_answered || other.is_reading || other.has_failed || (!other.last && other.usage.objects != 0))
+      unranked = unranked.value_or(held_copy{each.id});
   }
-  return fuller;
+  const node_id best = detail::best_copy(self, reports);
+  return best == self ? unranked : held_copy{best, reports.at(best).last.seq};
 }
 
 }  // namespace

@@ -11,10 +11,10 @@ set(core_sources chain_lives.cpp chain_tags.cpp core.cpp keys_tag.cpp module_con
   voter_roll.cpp procedures/voter_plan.cpp procedures/voter_keeper.cpp procedures/replica_mover.cpp procedures/tail_request.cpp
   procedures/chain_bootstrap.cpp procedures/chain_conflicts.cpp procedures/replica_table.cpp
   procedures/private_register.cpp
-  procedures/chain_contact.cpp procedures/copy_answers.cpp procedures/force_procedure.cpp
+  procedures/chain_contact.cpp procedures/force_procedure.cpp
   procedures/formation.cpp procedures/key_changes.cpp procedures/key_monitor.cpp procedures/leave_procedure.cpp
   procedures/loss_recovery.cpp procedures/replace_procedure.cpp procedures/route_keeper.cpp procedures/stop_check.cpp
-  procedures/original_probe.cpp procedures/root_recovery.cpp procedures/succession.cpp procedures/recover_procedure.cpp
+  procedures/original_probe.cpp procedures/succession.cpp procedures/recover_procedure.cpp
   procedures/drain_procedure.cpp life_cycle/copy_policy.cpp life_cycle/peer_report.cpp life_cycle/witnesses.cpp)
 set(io_sources io/action_runner.cpp io/calls.cpp io/feed_hints.cpp io/node.cpp io/node_directory.cpp
   io/resize_calls.cpp io/node_driver.cpp io/node_life.cpp io/node_modules.cpp io/offline_backup.cpp io/part_configs.cpp io/replicated_log.cpp
@@ -22,5 +22,5 @@ set(io_sources io/action_runner.cpp io/calls.cpp io/feed_hints.cpp io/node.cpp i
 artillery_library(node SOURCES ${core_sources} ${io_sources} LINKS base net discovery membership replication)
 set_source_files_properties(${core_sources} PROPERTIES UNITY_GROUP core)
 set_source_files_properties(${io_sources} PROPERTIES UNITY_GROUP io)
-set_target_properties(artillery_node PROPERTIES UNITY_BUILD_MODE GROUP)
+set_target_properties(artillery_node PROPERTIES UNITY_BUILD_MODE GROUP ARTILLERY_CORE_SOURCES "${core_sources}")
 artillery_optional_parts(node PARTS "^io/replicated_log" "^io/(offline|restore)_backup")

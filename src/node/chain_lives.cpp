@@ -13,7 +13,7 @@ namespace artillery::detail {
 using membership::member_state;
 
 bool chain_lives::life::is_present() const noexcept {
-  return state == member_state::alive || state == member_state::suspect;
+  return detail::is_present(state);
 }
 
 chain_lives::chain_lives(const std::vector<membership::member>& members, const replication::replica_id& own,
@@ -22,24 +22,19 @@ chain_lives::chain_lives(const std::vector<membership::member>& members, const r
   lives_.reserve(members.size());
   for (const membership::member& each : members) {
     life one{each.id, each.name, each.state, 0, 0, true, std::nullopt, std::nullopt, keys_of(each)};
-    const auto replica = each.tags.find(std::string{node_config::replica_tag});
-    const auto chain = each.tags.find(std::string{node_config::chain_tag});
-    if (replica != each.tags.end()) {
-      if (const auto tag = parse_replica_tag(replica->second)) {
-        one.incarnation = tag->incarnation;
-        one.keeps_vote = tag->keeps_vote;
-        one.expect = tag->expect;
-        // Its voter listens at the address of its membership. This node may reach that only at another one.
-        const bool is_same = tag->at.with_port(0) == each.at.with_port(0);
-        const endpoint& host = is_same && !each.reached_at.is_none() ? each.reached_at : tag->at;
-        one.replica_at = host.with_port(tag->at.port());
-        if (tag->voter_port != 0) one.votes_at = host.with_port(tag->voter_port);
-      }
+    if (const auto tag = parse_replica_tag(tag_of(each, node_config::replica_tag))) {
+      one.incarnation = tag->incarnation;
+      one.keeps_vote = tag->keeps_vote;
+      one.expect = tag->expect;
+      // Its voter listens at the address of its membership. This node may reach that only at another one.
+      const bool is_same = tag->at.with_port(0) == each.at.with_port(0);
+      const endpoint& host = is_same && !each.reached_at.is_none() ? each.reached_at : tag->at;
+      one.replica_at = host.with_port(tag->at.port());
+      if (tag->voter_port != 0) one.votes_at = host.with_port(tag->voter_port);
     }
-    if (chain != each.tags.end()) {
-      const auto tag = parse_chain_tag(chain->second);
-      if (tag) one.genesis = tag->genesis;
-      one.waits = tag && tag->waits;
+    if (const auto tag = parse_chain_tag(tag_of(each, node_config::chain_tag))) {
+      one.genesis = tag->genesis;
+      one.waits = tag->waits;
     }
     lives_.push_back(std::move(one));
   }

@@ -54,6 +54,11 @@ std::string_view next_part(std::string_view& text, char separator) {
 
 }  // namespace
 
+std::string_view tag_of(const membership::member& who, std::string_view key) {
+  const auto found = who.tags.find(std::string{key});
+  return found == who.tags.end() ? std::string_view{} : std::string_view{found->second};
+}
+
 std::string to_string(const replica_tag& tag) {
   return to_string(tag.at) + ' ' + hex(tag.incarnation) + (tag.uses_leases ? " " : " 0") + std::to_string(tag.expect) +
          (tag.keeps_vote && !tag.is_empty ? " " : " 0") + std::to_string(tag.voter_port) +

@@ -9,10 +9,18 @@
 #include <vector>
 
 #include "artillery/endpoint.hpp"
+#include "artillery/membership/types.hpp"
 
 // The two membership tags through which nodes form a chain.
 
 namespace artillery::detail {
+
+/// Returns the value of any tag; empty if the member lacks it.
+[[nodiscard]] std::string_view tag_of(const membership::member& who, std::string_view key);
+/// Whether the member is alive or only suspected.
+[[nodiscard]] constexpr bool is_present(membership::member_state state) noexcept {
+  return state == membership::member_state::alive || state == membership::member_state::suspect;
+}
 
 /// The value of `node_config::replica_tag`: "192.0.2.1:7000 0123456789abcdef 3 7001". A node that wants a chain without
 /// leases writes "03" in place of "3", and a node without a directory "07001" in place of "7001". Older releases read

@@ -39,7 +39,6 @@ node_core::node_core(node_settings settings, membership::tag_map tags, const joi
       formation_{formation_at_start(settings_, facts, joined)},
       private_{draws, facts.now},
       force_{facts.now},
-      root_{facts.now},
       succession_{facts.stored_lineage},
       recover_{facts.now},
       size_{facts.stored_size},
@@ -145,7 +144,7 @@ void node_core::set_chains_tag(std::string rest) {
 }
 
 void node_core::revive_root() {
-  root_.revive();
+  recover_.revive_root();
   needs_update_ = true;
 }
 
@@ -266,9 +265,10 @@ void node_core::recover_chain(node_step& step) {
   const chain_bootstrap& chain = formation_.bootstrap();
   const bool has_lost_data = recovery_.conflict().has_value();
   const bool lacks_majority = !report_.remark.empty() && report_.code == finding_code::no_majority;
-  recover_.update(step, {chain.chain() || chain.earlier(), has_lost_data, lacks_majority, force_, succession_});
+  const recovery_parts parts{chain.chain() || chain.earlier(), has_lost_data, lacks_majority, force_, succession_};
+  recover_.update(step, parts);
   if (!settings_.has_replica() || step.facts.is_private) return;
-  if (settings_.chains != 0) root_.update(step, chain, has_lost_data, succession_.is_detached(), force_);
+  if (settings_.chains != 0) root_ = recover_.update_root(step, parts, chain);
   // A force replaces the register, which must not be left meanwhile.
   if (settings_.chains == 0 && force_.is_active() && !succession_.is_joining()) return;
   const auto next = succession_.update(step, chain, table_in_tag(chains_tag_));
@@ -303,14 +303,14 @@ void node_core::testify(node_step& step) {
 }
 
 void node_core::update_chain(node_step& step) {
-  const auto forced = force_.update(step, formation_.bootstrap().belongs(), leave_.is_going());
+  const auto forced = force_.update(step, succession_, formation_.bootstrap().belongs(), leave_.is_going());
   if (forced == force_procedure::progress::has_register) return contact_.disconnect(step);
   if (forced == force_procedure::progress::has_chain) {
     formation_.replace_chain(step);
     size_.pass_on_to(step.facts.votes.genesis);
-    succession_.on_forced(step.facts.votes.genesis, force_.inherited(), step);
+    succession_.follow_force(step.facts.votes.genesis, step);
     // The size of the new chain would otherwise be the `expect` of its only voter.
-    if (force_.inherited().size > settings_.expect) resize_.request(force_.inherited().size);
+    if (force_.former_size() > settings_.expect) resize_.request(force_.former_size());
   }
   if (succession_.is_stopped()) return;
   if (contact_.has_passed_on_voters()) formation_.knows_voters();
@@ -318,7 +318,7 @@ void node_core::update_chain(node_step& step) {
   if (step.genesis != 0 && step.genesis == formation_.bootstrap().private_name())
     size_.pass_on_to(formation_.bootstrap().chain().value_or(0));
   if (private_.update(step, formation_.bootstrap().knows_shared_chain())) resize_.request(settings_.expect);
-  if (private_.conflict()) root_.refuse();
+  if (private_.conflict()) root_.is_refused = true;
   if (contact_.update(step, formation_)) formation_.reached(step);
   contact_.serve(step, formation_);
   recovery_.update(step, formation_.bootstrap().chain() && !private_.conflict());
@@ -354,10 +354,9 @@ void node_core::answer_queries(node_step& step) {
         answer = encode_findings(status_of(settings_, report_, step.facts).health.findings, settings_.id,
                                  step.facts.chains.table);
     }
-    // Programs ask without a payload who holds a copy. The other nodes need not answer.
-    const bool must_answer = here.last != 0 || asked.payload.text() == copy_answers::question;
-    if (asked.topic == node_config::copy_topic && settings_.has_replica() && !step.facts.is_private && must_answer)
-      answer = bytes{copy_answers::answer_of(here, asked.payload.text())};
+    if (asked.topic == node_config::copy_topic && settings_.has_replica() && !step.facts.is_private) {
+      if (auto text = answer_on_copy(asked.payload.text(), here)) answer = bytes{*std::move(text)};
+    }
     if (answer) step.act(action::answer_query{std::move(asked), *std::move(answer)});
   }
 }

@@ -24,7 +24,6 @@
 #include "node/procedures/recover_procedure.hpp"
 #include "node/procedures/replace_procedure.hpp"
 #include "node/procedures/resize_procedure.hpp"
-#include "node/procedures/root_recovery.hpp"
 #include "node/procedures/route_keeper.hpp"
 #include "node/procedures/shrink_procedure.hpp"
 #include "node/procedures/size_keeper.hpp"
@@ -60,9 +59,9 @@ public:
 
   /// With many chains: sets what follows their number in `node_config::chains_tag`.
   void set_chains_tag(std::string rest);
-  /// See `root_recovery::revive`.
+  /// See `recover_procedure::revive_root`.
   void revive_root();
-  [[nodiscard]] const root_state& root() const noexcept { return root_.state(); }
+  [[nodiscard]] const root_state& root() const noexcept { return root_; }
 
   // --- the user; a `call_result` follows for each call ---
   void set_tags(membership::tag_map tags);
@@ -109,7 +108,6 @@ private:
   key_monitor keys_;
   leave_procedure leave_;
   force_procedure force_;
-  root_recovery root_;
   succession succession_;
   recover_procedure recover_;
   drain_procedure drain_;
@@ -131,6 +129,7 @@ private:
   std::vector<membership::query> queries_;  ///< of other nodes, since the last update
   endpoint own_address_;
   bool relies_on_other_disks_ = false;  ///< the chain is on disks, and this replica has none
+  root_state root_;
   node_report report_;
   bool needs_update_ = true;
   std::optional<time_point> deadline_;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -12,6 +11,7 @@
 #include "artillery/node/types.hpp"
 #include "node/chain_tags.hpp"
 #include "node/diagnosis/advice.hpp"
+#include "node/life_cycle/peer_report.hpp"
 #include "node/mutant.hpp"
 #include "node/node_names.hpp"
 #include "node/root_tags.hpp"
@@ -35,22 +35,13 @@ struct published_data {
   bool has_restored_chains = false;
 };
 
-std::string_view tag_text(const membership::member& of, std::string_view name) {
-  const auto found = of.tags.find(std::string{name});
-  return found == of.tags.end() ? std::string_view{} : std::string_view{found->second};
-}
-
 published_data data_of(const membership::member& one) {
-  published_data data{parse_replica_tag(tag_text(one, node_config::replica_tag)),
-                      tag_text(one, node_config::chain_tag)};
+  published_data data{parse_replica_tag(tag_of(one, node_config::replica_tag)), tag_of(one, node_config::chain_tag)};
   if (!data.replica && data.chain.empty())
-    data = {parse_replica_tag(tag_text(one, root_replica_tag)), tag_text(one, root_chain_tag)};
+    data = {parse_replica_tag(tag_of(one, root_replica_tag)), tag_of(one, root_chain_tag)};
   std::array<std::uint64_t, 5> numbers{};  // the number of chains, then a `chains::host_tag`
-  std::string_view text = tag_text(one, node_config::chains_tag);
-  for (std::uint64_t& each : numbers) {
-    const char* const end = std::from_chars(text.data(), text.data() + text.size(), each).ptr;
-    text.remove_prefix(std::min(text.size(), static_cast<std::size_t>(end - text.data()) + 1));
-  }
+  std::string_view text = tag_of(one, node_config::chains_tag);
+  for (std::uint64_t& each : numbers) each = take_decimal(text);
   data.chains = static_cast<std::size_t>(numbers[0]);
   data.hosts_chains = numbers[1] != 0;
   data.knows_table = numbers[2] != 0;
@@ -76,10 +67,6 @@ std::string describe_holder(const membership::member& one, const published_data&
   return name + " with `expect` " + std::to_string(data.replica ? data.replica->expect : 0) + " and one chain";
 }
 
-bool is_running_member(const membership::member& one) noexcept {
-  return one.state == membership::member_state::alive || one.state == membership::member_state::suspect;
-}
-
 }  // namespace
 
 std::size_t chain_count_of(const membership::member& one) {
@@ -87,7 +74,7 @@ std::size_t chain_count_of(const membership::member& one) {
 }
 
 bool wants_to_found(const membership::member& one) {
-  if (!is_running_member(one)) return false;
+  if (!is_present(one.state)) return false;
   const published_data data = data_of(one);
   if (data.hosts_chains && !data.knows_table) return true;
   return data.replica && data.replica->expect > 1 && !has_shared_chain(data);
@@ -95,7 +82,7 @@ bool wants_to_found(const membership::member& one) {
 
 bool brings_restored_chains(const membership::member& one, std::size_t chains) {
   const published_data data = data_of(one);
-  return is_running_member(one) && data.has_restored_chains && data.chains == chains;
+  return is_present(one.state) && data.has_restored_chains && data.chains == chains;
 }
 
 void data_holders::observe(const std::vector<membership::member>& members, const filter& has_other_settings,
@@ -103,7 +90,7 @@ void data_holders::observe(const std::vector<membership::member>& members, const
   if (mutant(node_mutation::founds_beside_data)) return;
   std::map<node_id, holder> absent = std::exchange(holders_, {});
   for (const membership::member& each : members) {
-    if (!is_running_member(each)) continue;
+    if (!is_present(each.state)) continue;
     const published_data data = data_of(each);
     // A process joins before it publishes its tags.
     if (!data.replica && data.chain.empty() && !data.hosts_chains) continue;

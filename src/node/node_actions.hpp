@@ -185,6 +185,7 @@ struct store_genesis {
 /// Writes the file `register/lineage`.
 struct store_lineage {
   lineage known;
+  ticket reply;
 };
 
 // --- the client, and the user's reads and writes ---

@@ -1,4 +1,5 @@
 #include "node/voter_roll.hpp"
+#include "node/chain_tags.hpp"
 
 #include <algorithm>
 
@@ -49,9 +50,7 @@ std::vector<replication::member> voter_roll::successors() const {
 
 std::string_view voter_roll::zone_of(const node_id& who) const {
   const auto found = std::ranges::find(facts_.members, who, &membership::member::id);
-  if (found == facts_.members.end()) return {};
-  const auto tag = found->tags.find("zone");
-  return tag == found->tags.end() ? std::string_view{} : tag->second;
+  return found == facts_.members.end() ? std::string_view{} : tag_of(*found, "zone");
 }
 
 std::size_t voter_roll::count_in(std::string_view zone, const std::vector<replication::member>& nodes) const {

@@ -147,9 +147,8 @@ TEST_CASE("the remedy for lost chains has the id of each node and the number of 
   const status known = status_of(all.own, all.fleet.rows(), all.fleet.hosts(), nullptr, all.fleet.now());
   REQUIRE(known.health.find(finding_code::chain_unavailable) != nullptr);
   CHECK_THAT(known.health.find(finding_code::chain_unavailable)->remedy,
-             Contains("`artillery drain " + to_string(all.b) + " --no-wait`") &&
-                 Contains("`artillery chain restart --chain 1`") &&
-                 Contains("`artillery chain restore --chain 1 FILE`"));
+             Contains("`artillery drain " + to_string(all.b) + " --no-wait`") && Contains("`artillery recover`") &&
+                 Contains("`artillery restore FILE --chain 1`"));
 }
 
 }  // namespace

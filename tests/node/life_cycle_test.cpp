@@ -145,6 +145,16 @@ TEST_CASE("only a later recovery of the same origin supersedes a chain", "[node]
   CHECK(decode_lineage(as_bytes(file)) == lineage{});
 }
 
+TEST_CASE("only a majority of its own voters can report a successor", "[node][life]") {
+  const lineage first = lineage::of_first(1);
+  peer_reports reports{{id('a'), {.lineage = {2, 1, 1, 100}}}};
+  CHECK_FALSE(find_successor(first, reports));
+  reports[id('b')] = {.lineage = {2, 1, 1, 100}, .voters = 3};
+  CHECK_FALSE(find_successor(first, reports));
+  reports[id('a')].voters = 3;
+  CHECK(find_successor(first, reports).value_or(successor_chain{}).voters == ids("ab"));
+}
+
 /// Node a accuses its last peer b. Node c is the witness.
 struct accusing_node {
   replication::replica_status own;

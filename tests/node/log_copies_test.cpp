@@ -25,6 +25,7 @@ struct chain_with_log {
   leave_procedure leaving;
   replace_procedure replacing;
   force_procedure forcing{time_point{}};
+  succession successor{{}};
   node_output out;
   stop_check stopping;
   std::size_t answered = 0;  ///< actions in `out`
@@ -50,7 +51,7 @@ struct chain_with_log {
     node_step now{settings, facts, out};
     leaving.update(now);
     replacing.update(now, true);
-    static_cast<void>(forcing.update(now, true, false));
+    static_cast<void>(forcing.update(now, successor, true, false));
     stopping.update(now, {});
   }
   void leave() {

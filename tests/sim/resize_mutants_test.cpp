@@ -1,6 +1,5 @@
 // Mutants of a node that need a state which hardly any seed reaches.
 #include "catch.hpp"
-#include "node/life_cycle/witnesses.hpp"
 #include "node/mutant.hpp"
 #include "node/resizing_head.hpp"
 #include "sim/planting.hpp"
@@ -32,19 +31,6 @@ TEST_CASE("mutant: a shrink drops the only complete log", "[resize][mutants]") {
   CHECK_FALSE(shrinks());
   const planting mistake{node_mutation::shrink_drops_last_copy};
   CHECK(shrinks());
-}
-
-TEST_CASE("mutant: a replica drops its last peer before any witness has answered", "[life][mutants]") {
-  const auto is_confirmed = [] {
-    replication::replica_status own;
-    own.accused = {{0, 2}};
-    witness_step step{{0, 1}, time_point{}, {&own}, {{0, 2}, {0, 3}}};
-    witnesses{}.update(step);
-    return !step.confirmed.empty();
-  };
-  CHECK_FALSE(is_confirmed());
-  const planting mistake{node_mutation::evicts_without_witness};
-  CHECK(is_confirmed());
 }
 
 }  // namespace artillery::detail

@@ -562,8 +562,8 @@ struct view_change {
 
   kind what = kind::repair;  ///< selects the members that count
   node_id node;              ///< none for `repair`, `restart` and `withdraw`
-  /// For `restart`: the epoch of the view whose replicas are gone. If another view is in force, the request fails
-  /// with `errc::chain_in_use`. 0: the view that is in force when the request arrives.
+  /// The epoch of the view for which a `restart` or a `remove` is meant; 0: the one in force when the request arrives.
+  /// If another view is in force, a restart fails with `errc::chain_in_use`, and a removal with `errc::stale_epoch`.
   std::uint64_t epoch = 0;
 
   /// @{

@@ -105,8 +105,8 @@ replication::disk_problem restore_checks::check_copies(const replication::versio
   if (copy->last && *copy->last <= last.seq) later += " of a later epoch";
   return restore_refusal(errc::stale_epoch,
                          "the backup ends with record " + std::to_string(last.seq) + ", but " + later,
-                         "To continue with that copy, run `artillery chain restart --chain " + std::to_string(chain) +
-                             "` there. To use the backup, add --older-copy (`allows_older_copy`)");
+                         "To continue with that copy, run `artillery recover` there."
+                         " To use the backup, add --older-copy (`allows_older_copy`)");
 }
 
 }  // namespace artillery::chains

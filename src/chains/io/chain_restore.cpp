@@ -81,8 +81,7 @@ private:
     if (problem) result.explanation = problem.explanation.empty() ? problem.code.message() : problem.explanation;
     if (problem && is_installed_) {
       result.explanation +=
-          ". This node keeps the restored copy. If the chain does not serve, run `artillery chain restart --chain " +
-          std::to_string(chain_) + "` here";
+          ". This node keeps the restored copy. If the chain does not serve, run `artillery recover` here";
     }
     const auto clean_up = [staged = staged_] {
       staged->clean_up();

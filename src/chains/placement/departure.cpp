@@ -43,39 +43,46 @@ detail::peer_reports reports_on(std::size_t chain, const replication::view& view
 
 void departure::begin(call_id call, const leave_options& how, time_point now) {
   calls_.push_back(call);
-  if (!since_) since_ = alone_until_ = now;
+  if (!since_) since_ = needed_until_ = now;
   until_ = std::max(until_, detail::deadline_after(now, how.timeout()).value_or(time_point::max()));
   is_forced_ = is_forced_ || how.force();
 }
 
 void departure::update(const table_rows& table, const host_list& hosts, bool has_table, step& at) {
-  if (calls_.empty()) return;
-  bool withdraws = false;
-  std::string only_here;
+  if (!since_) return;
+  // Only the last copy is worth an endless wait.
+  const bool is_overdue = at.now() >= std::min(until_, *since_ + leave_options::default_timeout);
+  released_.clear();
+  std::string needed;
   for (const auto& [chain, own] : at.facts.replicas) {
     const replication::replica_status& here = own.status;
     if (here.role == replication::role::none || here.role == replication::role::learner) continue;
     detail::peer_reports reports = reports_on(chain, here.view, table, hosts);
     reports.try_emplace(at.settings.id);
-    const detail::release_verdict verdict = detail::may_release({at.settings.id}, here.view, reports);
-    withdraws = withdraws || verdict.is_safe();
+    const auto verdict = detail::may_release({at.settings.id, at.settings.replicas_min}, here.view, reports);
+    const bool is_last_copy = verdict.holders.empty();
     // Without the table, no node can take the copy. One on a disk returns with this node.
-    const bool can_move = (has_table || !at.settings.stores_objects) && !mutant(chains_mutation::leaves_last_copy);
-    if (verdict.is_worth_waiting() && can_move && !is_forced_)
-      only_here += (only_here.empty() ? "" : ", ") + std::to_string(chain);
+    const bool may_wait = is_last_copy ? has_table || !at.settings.stores_objects : has_table && !is_overdue;
+    if (verdict.is_worth_waiting() && may_wait && !is_forced_ && !calls_.empty() &&
+        !mutant(chains_mutation::leaves_last_copy)) {
+      needed += (needed.empty() ? "" : ", ") + std::to_string(chain);
+    } else if (!is_last_copy) {
+      released_.insert(chain);
+    }
   }
+  if (calls_.empty()) return;
   const bool was_waiting = !remark_.empty();
-  remark_ = only_here.empty() ? "" : "waiting until another node has a copy of these chains: " + only_here;
+  remark_ = needed.empty() ? "" : "waiting until another node has a copy of these chains: " + needed;
   at.wake_after(departure_interval);
-  if (only_here.empty()) {
-    if (withdraws) notifies_until_ = at.now() + departure_notice_time;
-    if (at.is_due(std::min(notifies_until_, alone_until_ + withdrawal_time_max))) complete({}, at);
+  if (needed.empty()) {
+    if (!released_.empty()) notifies_until_ = at.now() + departure_notice_time;
+    if (at.is_due(std::min(notifies_until_, needed_until_ + withdrawal_time_max))) complete({}, at);
     return;
   }
-  alone_until_ = at.now();
+  needed_until_ = at.now();
   if (!was_waiting) at.log(log_level::warning, "leaving: " + remark_);
   if (!at.is_due(until_)) return;
-  at.log(log_level::error, "this node stays, since it has the last copy of these chains: " + only_here +
+  at.log(log_level::error, "this node stays, since it has the last copy of these chains: " + needed +
                                ". Start their other nodes, wait longer, or leave by force");
   complete(errc::last_copy, at);
   *this = {};

@@ -9,6 +9,7 @@
 #include "artillery/chains/types.hpp"
 #include "artillery/node/types.hpp"
 #include "artillery/replication/slots.hpp"
+#include "node/chain_tags.hpp"
 
 namespace artillery::chains {
 
@@ -54,7 +55,7 @@ void host_list::update(const std::vector<membership::member>& members, std::size
   dissenters_.clear();
   std::map<node_id, host> next;
   for (const membership::member& each : members) {
-    const bool runs = each.state == membership::member_state::alive || each.state == membership::member_state::suspect;
+    const bool runs = detail::is_present(each.state);
     const auto tag = find_tag(each, node_config::chains_tag);
     std::string_view text = tag.value_or("");
     const auto chains = take_number<std::size_t>(text);

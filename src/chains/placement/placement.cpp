@@ -329,16 +329,18 @@ bool placement::must_go(const node_id& node, std::size_t chain) const {
   if (nodes_.at(node).is_draining) return true;
   const auto is_present = [this](const node_id& each) { return hosts_.is_present(each); };
   // A node that leaves still passes its copy on.
-  const bool has_copy = std::ranges::any_of(view.replicas, [this](const auto& each) {
-    const host_list::host* const holder = hosts_.find(each.id.node);
-    return holder != nullptr && holder->runs;
-  });
+  const auto runs = [this](const node_id& each) { return hosts_.find(each) != nullptr && hosts_.find(each)->runs; };
+  const bool has_copy = std::ranges::any_of(view.replicas, [&](const auto& each) { return runs(each.id.node); });
   // A chain that waits for this node would hold up the drain of another one.
   const auto is_drained = [&](const node_id& each) { return is_present(each) && nodes_.at(each).is_draining; };
   const auto present = std::ranges::count_if(load.nodes, is_present);
   // With many nodes absent, the others may be about to start. With two copies, each restart leaves only one.
   const bool has_waited = !is_frozen() || (load.nodes.size() > 2 && hosts_.absent_since(node) <= unfit_before_);
-  const bool cannot_wait = present == 0 || (present == 1 && has_waited) || std::ranges::any_of(load.nodes, is_drained);
+  // A node that leaves waits for its successor if the writes would stop without it.
+  const node_row* const row = nodes_.at(node).row;
+  const bool is_awaited = runs(node) && row != nullptr && std::cmp_less(present, row->replicas_min);
+  const bool cannot_wait =
+      present == 0 || (present == 1 && has_waited) || is_awaited || std::ranges::any_of(load.nodes, is_drained);
   return has_copy && (hosts_.absent_since(node) <= lost_before_ || cannot_wait);
 }
 

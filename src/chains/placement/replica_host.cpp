@@ -91,7 +91,7 @@ bool replica_host::on_question(std::size_t chain) {
   return !inspected_.contains(chain);
 }
 
-void replica_host::update(table_copy& copy, const host_list& hosts, bool is_leaving, step& at) {
+void replica_host::update(table_copy& copy, const host_list& hosts, const departure& leave, step& at) {
   const table_rows& table = copy.rows();
   if (!prepare(hosts, at)) return;
   copies_ = table.cluster.copies;
@@ -101,8 +101,12 @@ void replica_host::update(table_copy& copy, const host_list& hosts, bool is_leav
   for (auto& [chain, own] : replicas_) {
     const auto found = at.facts.replicas.find(chain);
     if (own.is_erased || found == at.facts.replicas.end() || !found->second.failure.empty()) continue;
-    const situation now{chain,  found->second.status, table.wanted_of(chain),
-                        hosts,  is_leaving,           table.wanted_of(chain).nodes.size() >= copies_,
+    const situation now{chain,
+                        found->second.status,
+                        table.wanted_of(chain),
+                        hosts,
+                        leave,
+                        table.wanted_of(chain).nodes.size() >= copies_,
                         copies_};
     if (std::exchange(own.epoch, now.here.view.epoch) != now.here.view.epoch) {
       own = {.epoch = own.epoch,
@@ -119,7 +123,7 @@ void replica_host::update(table_copy& copy, const host_list& hosts, bool is_leav
     const bool is_given_up = mutant(chains_mutation::erases_early) && !now.wanted.has(at.settings.id);
     serves && !is_given_up ? tend_replica(own, now, at) : tend_outsider(own, now, copy, at);
   }
-  if (is_leaving) return;
+  if (leave.is_leaving()) return;
   // A replica that is restored from a backup starts before its chain has rows.
   for (const std::size_t chain : std::set{stored_}) {
     if (table.wanted.contains(chain) || table.cluster.backup != 0) start(chain, table, at);
@@ -159,10 +163,7 @@ bool replica_host::should_withdraw(const hosted& own, const situation& now, step
   const replication::view& view = now.here.view;
   const node_id& self = at.settings.id;
   if (view.replicas.size() == 1) return false;
-  if (now.is_leaving) {
-    return std::ranges::any_of(
-        view.replicas, [&](const auto& each) { return each.id.node != self && now.hosts.is_present(each.id.node); });
-  }
+  if (now.leave.is_leaving()) return now.leave.is_released(now.chain);
   if (!now.wants_all_copies) return false;
   if (!now.wanted.has(self))
     return has_arrived(view, now.wanted, now.hosts) || mutant(chains_mutation::withdraws_early);
@@ -225,7 +226,7 @@ void replica_host::tend_outsider(hosted& own, const situation& now, table_copy& 
   // Without the evidence, the replica does not even retire: the chain may have to be restarted with its copy.
   const bool may_go = is_spare && now.here.alarms.empty() &&
                       (!own.holders.has_failed() || own.holders.poll(now.chain, now.here.view, at));
-  set_retired(own, now.chain, may_go || now.is_leaving, at);
+  set_retired(own, now.chain, may_go || now.leave.is_leaving(), at);
   if (!may_go) own.erases_by_copy_from = 0;
   if (!may_go || !at.is_due(own.retired_at.value_or(at.now()) + admission_time)) return;
   if (own.erases_by_copy_from == 0) {

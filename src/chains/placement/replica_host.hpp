@@ -7,6 +7,7 @@
 #include <set>
 
 #include "base/random.hpp"
+#include "chains/placement/departure.hpp"
 #include "chains/placement/holder_check.hpp"
 #include "chains/placement/host_list.hpp"
 #include "chains/step.hpp"
@@ -20,8 +21,7 @@ public:
   /// `stored`: the chains that have a directory at this node.
   replica_host(std::set<std::size_t> stored, detail::random random) : stored_{std::move(stored)}, random_{random} {}
 
-  /// `is_leaving`: gives up each place that another node can keep.
-  void update(table_copy& copy, const host_list& hosts, bool is_leaving, step& at);
+  void update(table_copy& copy, const host_list& hosts, const departure& leave, step& at);
   void on_answers(call_id call, const std::vector<membership::answer>& answers) {
     for (auto& each : replicas_) each.second.holders.on_answers(call, answers);
   }
@@ -58,7 +58,7 @@ private:
     const replication::replica_status& here;
     const wanted_row& wanted;
     const host_list& hosts;
-    bool is_leaving = false;
+    const departure& leave;
     bool wants_all_copies = true;
     std::size_t copies = 0;
   };

@@ -114,9 +114,9 @@ void examine_figures(const examined_node& node, const finding_sink& found) {
 void examine_own_place(const examined_node& node, const finding_sink& found) {
   const replication::replica_status& here = node.facts.replica;
   const std::vector<replication::member>& replicas = node.chain.replicas;
-  // While its lease lasts, it may be about to learn of the view.
-  const bool is_outdated =
-      here.view.epoch != 0 && here.view.epoch < node.chain.epoch && here.confirmed_until() <= node.facts.now;
+  // While its lease lasts, it may be about to learn of the view. A spare or a learner has no lease.
+  const bool is_outdated = lists_node(here.view.replicas, node.settings.id) && here.view.epoch < node.chain.epoch &&
+                           here.confirmed_until() <= node.facts.now;
   if (is_outdated && !has_finding(found, finding_code::replica_slow) &&
       !has_finding(found, finding_code::disk_blocked)) {
     found.add(finding_code::replica_outdated,
@@ -248,13 +248,10 @@ void examine_drained(const examined_node& node, const finding_sink& found) {
   std::vector<node_id> present = node.lives.others();
   present.push_back(node.settings.id);
   for (const node_id& each : present) {
-    const bool is_removed = std::ranges::count(node.chain.kept_out, each) != 0;
-    if (!is_removed && std::ranges::count(node.facts.drained, each) == 0) continue;
-    const std::string command = is_removed && node.settings.chains != 0 ? "chain add " + to_short_string(each)
-                                                                        : "drain " + to_short_string(each) + " --undo";
+    if (!voter_roll{node.chain, node.facts, node.lives}.is_dismissed(each)) continue;
     found.about(each).add(finding_code::node_drained,
                           node.lives.name_of(each) + " is drained or was removed, so it gets no replica and no vote",
-                          "To admit it again, run `artillery " + command + '`');
+                          "To admit it again, run `artillery drain " + to_short_string(each) + " --undo`");
   }
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/chain_role.hpp"
+#include "node/chain_tags.hpp"
 #include "node/diagnosis/log_copies.hpp"
 #include "node/diagnosis/node_findings.hpp"
 #include "node/diagnosis/pending_changes.hpp"
@@ -108,6 +109,21 @@ void add_size(const examined_node& node, const replication::chain_size& size, no
   status.pending_changes = own + (own.empty() || many.pending_changes.empty() ? "" : "; ") + many.pending_changes;
 }
 
+/// An empty node that waits to join a running cluster is not ready, but no data or service is at risk.
+void excuse_newcomer(const examined_node& node, std::vector<finding>& all) {
+  const node_facts& facts = node.facts;
+  const auto has_chain = [&](const node_id& who) {
+    return node.lives.genesis_of(who) != 0 || node.lives.expect_of(who) == 1;
+  };
+  const bool is_empty = facts.votes.voted_genesis == 0 && facts.replica.last == 0 && facts.chains.table == 0;
+  if (!node.settings.has_replica() || !is_empty || std::ranges::none_of(node.lives.others(), has_chain)) return;
+  for (finding& each : all) {
+    if (each.code == finding_code::no_chain || each.code == finding_code::table_unavailable ||
+        each.code == finding_code::chains_not_formed)
+      each.severity = finding_severity::warning;
+  }
+}
+
 void add_node_names(const std::vector<membership::member>& members, std::vector<finding>& all) {
   for (finding& each : all) {
     if (each.node.is_none()) continue;
@@ -149,10 +165,8 @@ node_status status_of(const node_settings& settings, const node_report& of_core,
   status.chain = report.chain;
   status.replica = facts.replica;
   status.replicas = report.replicas;
-  const auto is_present = [](const membership::member& one) {
-    return one.state == membership::member_state::alive || one.state == membership::member_state::suspect;
-  };
-  status.members = static_cast<std::size_t>(std::ranges::count_if(facts.members, is_present));
+  status.members =
+      static_cast<std::size_t>(std::ranges::count_if(facts.members, is_present, &membership::member::state));
   const replication::view chain = served_view(report, facts).value_or(replication::view{});
   // The replica does not know the newest view if the voters do not answer it.
   if (!facts.replica.disk_failed && facts.replica.view.epoch != 0 && facts.replica.view.epoch < chain.epoch)
@@ -175,6 +189,7 @@ node_status status_of(const node_settings& settings, const node_report& of_core,
   add_size(node, size, status);
   status.health.findings = examine_node(node);
   add_data_chains(facts.chains, status);
+  excuse_newcomer(node, status.health.findings);
   add_remote(node, status.health.findings);
   add_other_logs(node, status);
   add_node_names(facts.members, status.health.findings);

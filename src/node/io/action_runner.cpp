@@ -237,7 +237,8 @@ void action_runner::perform(action::store_genesis& what) {
 }
 
 void action_runner::perform(action::store_lineage& what) {
-  store_file("lineage", modules_.directory->register_writer("lineage", encode_lineage(what.known)));
+  joined_file_.run(modules_.directory->register_writer("lineage", encode_lineage(what.known)),
+                   reply_with_error(what.reply));
 }
 
 void action_runner::store_file(const std::string& name, std::function<std::error_code()> write) {

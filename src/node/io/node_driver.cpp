@@ -392,61 +392,60 @@ void node_impl::leave_cluster(call_id call, std::string reason, const leave_opti
   update_soon();
 }
 
-void node_impl::replace_node(const node_id& gone, const node_id& by, duration timeout, done when_over) {
-  const replace_call call{next_call_++, gone, by, timeout};
-  net::submit(shared_from_this(), [call, when_over = std::move(when_over)](node_impl& self) mutable {
-    if (!self.is_up()) return when_over(errc::not_running);
-    self.plain_calls_.add(call.call, std::move(when_over));
-    self.core_->replace(call, clock::now());
+template <class Signature, class Begin, class... Results>
+void node_impl::submit_call(waiting_list<Signature> node_impl::* open, completion<Signature> when_over, Begin begin,
+                            Results... if_down) {
+  net::submit(shared_from_this(), [=, when_over = std::move(when_over)](node_impl& self) mutable {
+    if (!self.is_up()) return when_over(errc::not_running, std::move(if_down)...);
+    const call_id call = self.next_call_++;
+    (self.*open).add(call, std::move(when_over));
+    begin(self, call);
     self.update_soon();
+  });
+}
+
+void node_impl::replace_node(const node_id& gone, const node_id& by, duration timeout, done when_over) {
+  submit_call(&node_impl::plain_calls_, std::move(when_over), [gone, by, timeout](node_impl& self, call_id call) {
+    self.core_->replace({call, gone, by, timeout}, clock::now());
   });
 }
 
 void node_impl::force_chain(const force_options& how, completion<force_signature> when_over) {
-  const force_call call{next_call_++, how.older_copy(), take_disregard() || how.ignore_other_keys()};
-  net::submit(shared_from_this(), [call, when_over = std::move(when_over)](node_impl& self) mutable {
-    if (!self.is_up()) return when_over(errc::not_running, {});
-    self.force_calls_.add(call.call, std::move(when_over));
-    self.core_->force(call);
-    self.update_soon();
-  });
+  const auto begin = [how, disregards = take_disregard() || how.ignore_other_keys()](node_impl& self, call_id call) {
+    self.core_->force({call, how.older_copy(), disregards});
+  };
+  submit_call(&node_impl::force_calls_, std::move(when_over), begin, forced_chain{});
 }
 
 void node_impl::drain(const node_id& which, const drain_options& how, completion<drain_signature> when_over) {
   if (how.timeout <= duration{0}) return when_over(errc::invalid_argument, std::string{invalid_timeout_remark});
-  net::submit(shared_from_this(), [which, how, when_over = std::move(when_over)](node_impl& self) mutable {
-    if (!self.is_up()) return when_over(errc::not_running, std::string{down_remark});
-    const call_id call = self.next_call_++;
-    self.text_calls_.add(call, std::move(when_over));
-    if (self.modules_.chains != nullptr) {
-      return self.modules_.chains->drain(which, how, [&self, call](std::error_code error, std::string problem) {
-        self.text_calls_.complete(call, error, std::move(problem));
-      });
-    }
-    self.core_->drain(call, which, how, clock::now());
-    self.update_soon();
-  });
+  const auto begin = [which, how](node_impl& self, call_id call) {
+    if (self.modules_.chains == nullptr) return self.core_->drain(call, which, how, clock::now());
+    self.modules_.chains->drain(which, how, [&self, call, which, how](std::error_code error, std::string problem) {
+      if (error || !how.undo) return static_cast<void>(self.text_calls_.complete(call, error, std::move(problem)));
+      self.core_->drain(call, which, how, clock::now());
+      self.update_soon();
+    });
+  };
+  submit_call(&node_impl::text_calls_, std::move(when_over), begin, std::string{down_remark});
 }
 
 void node_impl::recover(const recover_options& how, completion<recover_signature> when_over) {
   if (how.timeout <= duration{0})
     return when_over(errc::invalid_argument, {recovery_kind::none, std::string{invalid_timeout_remark}});
-  net::submit(shared_from_this(), [how, when_over = std::move(when_over)](node_impl& self) mutable {
-    if (!self.is_up()) return when_over(errc::not_running, {recovery_kind::none, std::string{down_remark}});
+  const auto begin = [how](node_impl& self, call_id call) {
+    const auto complete = [&self, call](std::error_code error, recovery_report report) {
+      self.recoveries_.complete(call, error, std::move(report));
+    };
+    if (self.modules_.chains == nullptr) return self.core_->recover({call, how}, clock::now());
     // With many chains, a chain whose replicas merely have other keys would look lost.
-    if (self.modules_.chains != nullptr && !how.ignores_other_keys &&
+    if (!how.ignores_other_keys &&
         !lives_of(settings_of(self.modules_.config), self.modules_.facts()).key_mismatches().empty())
-      return when_over(errc::unknown_key, {recovery_kind::none, explain_failed_recovery(errc::unknown_key)});
-    const call_id call = self.next_call_++;
-    self.recoveries_.add(call, std::move(when_over));
-    if (self.modules_.chains != nullptr) {
-      return self.modules_.chains->recover(how, [&self, call](std::error_code error, recovery_report report) {
-        self.recoveries_.complete(call, error, std::move(report));
-      });
-    }
-    self.core_->recover({call, how}, clock::now());
-    self.update_soon();
-  });
+      return complete(errc::unknown_key, {recovery_kind::none, explain_failed_recovery(errc::unknown_key)});
+    self.modules_.chains->recover(how, complete);
+  };
+  submit_call(&node_impl::recoveries_, std::move(when_over), begin,
+              recovery_report{recovery_kind::none, std::string{down_remark}});
 }
 
 void node_impl::restart_chain(const replication::view_change& what, duration timeout, done when_over) {
@@ -486,13 +485,8 @@ void node_impl::check_own_chain(call_id call, duration timeout) {
 }
 
 void node_impl::survey(done when_over) {
-  net::submit(shared_from_this(), [when_over = std::move(when_over)](node_impl& self) mutable {
-    if (!self.is_up()) return when_over(errc::not_running);
-    const call_id call = self.next_call_++;
-    self.plain_calls_.add(call, std::move(when_over));
-    self.core_->survey(call);
-    self.update_soon();
-  });
+  submit_call(&node_impl::plain_calls_, std::move(when_over),
+              [](node_impl& self, call_id call) { self.core_->survey(call); });
 }
 
 void node_impl::resize(std::size_t size, resize_options how, completion<resize_signature> when_over) {

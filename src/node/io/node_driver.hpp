@@ -84,6 +84,10 @@ private:
   void start_chains();
   void stop(std::error_code why);
   void end_run();
+  /// Adds a call to the list `open`, and then runs `begin` with its id. `if_down`: the results if the node is not up.
+  template <class Signature, class Begin, class... Results>
+  void submit_call(waiting_list<Signature> node_impl::* open, completion<Signature> when_over, Begin begin,
+                   Results... if_down);
   void leave_cluster(call_id call, std::string reason, const leave_options& how);
   void check_own_chain(call_id call, duration timeout);
   /// Runs `begin` when the node is up, which may be at once.

@@ -36,7 +36,8 @@ private:
   /// Returns null unless another node stays, and uses the same chain.
   [[nodiscard]] const peer_report* staying(const node_id& who) const {
     const auto found = reports_.find(who);
-    if (found == reports_.end() || who == asked_.node || found->second.is_leaving) return nullptr;
+    if (found == reports_.end() || who == asked_.node) return nullptr;
+    if (found->second.is_leaving && !mutant(node_mutation::relies_on_leaving_node)) return nullptr;
     const peer_report& other = found->second;
     return other.is_older() || own_.is_older() || other.known.genesis == own_.known.genesis ? &other : nullptr;
   }
@@ -106,6 +107,14 @@ private:
   const peer_report& own_;
 };
 
+/// Whether the replica may have committed records that the successor did not begin with. Only a serving replica knows
+/// which of its records are not committed.
+bool holds_more_than(const lineage& successor, const peer_report& of) noexcept {
+  const bool is_comparable = successor.parent == of.lineage.genesis || successor.parent == of.lineage.parent;
+  if (!is_comparable) return of.last.seq != 0;
+  return of.last.epoch > successor.fork.epoch || (of.epoch != 0 ? of.commit : of.last.seq) > successor.fork.seq;
+}
+
 }  // namespace
 
 bool is_complete(const peer_report& replica, const replication::view& chain, bool needs_log) noexcept {
@@ -134,6 +143,42 @@ node_id best_copy(const node_id& own, const peer_reports& reports) {
     if (is_better && (best == own || rank(other) > rank(reports.at(best)))) best = who;
   }
   return best;
+}
+
+bool has_no_copy(const peer_report& of, const replication::view& chain) noexcept {
+  return of.last.seq == 0 && of.epoch == 0 && of.view_epoch == chain.epoch && of.can_host && !of.is_blocked;
+}
+
+std::optional<successor_chain> find_successor(const lineage& own, const peer_reports& others) {
+  std::optional<successor_chain> best;
+  for (const auto& [who, report] : others) {
+    if (!report.lineage.supersedes(own) || (best && best->known.generation >= report.lineage.generation)) continue;
+    successor_chain found{report.lineage};
+    std::size_t all_voters = 0;
+    for (const auto& [other, its] : others) {
+      const bool agrees =
+          its.lineage.genesis == found.known.genesis && its.lineage.generation == found.known.generation;
+      if (!agrees || its.voters == 0 || its.lineage.is_stopped) continue;
+      found.voters.push_back(other);
+      found.epoch = std::max(found.epoch, its.view_epoch);
+      found.known.overrules = std::max(found.known.overrules, its.lineage.overrules);
+      all_voters = std::max(all_voters, its.voters);
+    }
+    if (2 * found.voters.size() > all_voters) best = std::move(found);
+  }
+  return best;
+}
+
+bool must_stop(const peer_report& own, const peer_reports& others, const lineage& successor, bool has_majority) {
+  if (mutant(node_mutation::joins_with_unsaved_writes)) return false;
+  const bool is_contested = successor.overrules <= own.lineage.generation && (own.lineage.is_stopped || has_majority);
+  if (holds_more_than(successor, own)) return is_contested || !own.can_set_aside();
+  // A node that lacks such writes stops, too. If it joined, it could take the majority from the one that has them.
+  return is_contested && std::ranges::any_of(others, [&](const auto& each) {
+           const peer_report& other = each.second;
+           return other.lineage.genesis == own.lineage.genesis && (other.epoch != 0 || other.lineage.is_stopped) &&
+                  holds_more_than(successor, other);
+         });
 }
 
 }  // namespace artillery::detail

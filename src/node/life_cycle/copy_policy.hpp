@@ -58,4 +58,22 @@ struct release_verdict {
 /// committed record or a complete log that it lacks.
 [[nodiscard]] node_id best_copy(const node_id& own, const peer_reports& reports);
 
+/// Whether the node shows that it holds nothing of the chain with this view, whose replicas are gone. One that has just
+/// started, or cannot read its disk, shows nothing.
+[[nodiscard]] bool has_no_copy(const peer_report& of, const replication::view& chain) noexcept;
+
+/// A chain that supersedes another one, as its voters report it.
+struct successor_chain {
+  lineage known;
+  std::uint64_t epoch = 0;
+  std::vector<node_id> voters{};
+};
+
+/// Returns the latest successor on which a majority of its voters agree. Reports of other nodes do not count.
+[[nodiscard]] std::optional<successor_chain> find_successor(const lineage& own, const peer_reports& others);
+/// Whether a node of a superseded chain must stop and keep its data, instead of joining the successor: the recovery may
+/// have been a mistake, or the join would lose writes. `has_majority`: its own chain still has one.
+[[nodiscard]] bool must_stop(const peer_report& own, const peer_reports& others, const lineage& successor,
+                             bool has_majority);
+
 }  // namespace artillery::detail

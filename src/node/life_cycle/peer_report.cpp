@@ -1,6 +1,7 @@
 #include "node/life_cycle/peer_report.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 #include "base/codec/crc32c.hpp"
@@ -23,6 +24,8 @@ bytes encode_lineage(const lineage& known) {
   writer out{content};
   out.put(lineage_format).put(known.genesis).put(known.origin).put(known.parent).put(known.generation);
   out.put(known.fork.epoch).put(known.fork.seq).put(known.overrules).put(static_cast<std::uint8_t>(known.is_stopped));
+  const replication::version next = known.next_fork.value_or(replication::version{});
+  out.put(static_cast<std::uint8_t>(known.next_fork.has_value())).put(next.epoch).put(next.seq);
   out.put(crc32c(content));
   return bytes::copy(content);
 }
@@ -35,6 +38,9 @@ lineage decode_lineage(bytes_view in) {
                               &known.fork.seq, &known.overrules})
     *each = body.take<std::uint64_t>();
   known.is_stopped = body.take<bool>();
+  const bool is_forcing = body.take<bool>();
+  const replication::version next{body.take<std::uint64_t>(), body.take<std::uint64_t>()};
+  if (is_forcing) known.next_fork = next;
   const auto checksum = body.take<std::uint32_t>();
   const bool is_intact =
       body.complete() && format == lineage_format && checksum == crc32c(in.first(in.size() - sizeof checksum));
@@ -92,6 +98,27 @@ std::optional<peer_report> decode_peer_report(std::string_view text) {
   report.missing.resize(in.take_count(missing_max, 1));
   for (std::string& each : report.missing) each = as_text(in.take_sized(missing_size_max));
   return in.failed() ? std::nullopt : std::optional{std::move(report)};
+}
+
+std::uint64_t take_decimal(std::string_view& text) noexcept {
+  std::uint64_t value = 0;
+  const char* const end = std::from_chars(text.data(), text.data() + text.size(), value).ptr;
+  text.remove_prefix(std::min(text.size(), static_cast<std::size_t>(end - text.data()) + 1));
+  return value;
+}
+
+void read_copy_answer(std::string_view text, std::uint64_t unnamed_epoch, peer_report& into) {
+  if (text.starts_with("none ")) {
+    text.remove_prefix(text.find(' ') + 1);
+    into.view_epoch = take_decimal(text);
+    into.can_host = into.can_host || into.is_older();
+    return;
+  }
+  const bool has_epoch = text.find('@') != std::string_view::npos;
+  if (text.ends_with(" complete")) into.log = log_copy::complete;
+  into.commit = take_decimal(text);
+  into.last.seq = take_decimal(text);
+  into.last.epoch = has_epoch ? take_decimal(text) : unnamed_epoch;
 }
 
 }  // namespace artillery::detail

@@ -62,6 +62,8 @@ struct peer_report {
   /// Whether its release knows nothing of sizes.
   [[nodiscard]] bool is_older() const noexcept { return runs == release::before_0_4; }
   [[nodiscard]] bool has_log() const noexcept { return log == log_copy::complete; }
+  /// Writes in memory, and those that a state machine has applied, are lost when the node joins another chain.
+  [[nodiscard]] bool can_set_aside() const noexcept { return is_durable && log == log_copy::none && !holds_log; }
 };
 
 using peer_reports = std::map<node_id, peer_report>;
@@ -69,5 +71,10 @@ using peer_reports = std::map<node_id, peer_report>;
 [[nodiscard]] bytes encode_peer_report(const peer_report& report);
 /// Also reads the answers of older releases to the same question. Returns no value for a malformed one.
 [[nodiscard]] std::optional<peer_report> decode_peer_report(std::string_view text);
+
+/// Reads an answer on `node_config::copy_topic`. Releases up to 0.3 do not name the epoch of their newest record.
+void read_copy_answer(std::string_view text, std::uint64_t unnamed_epoch, peer_report& into);
+/// Removes a number and the character after it. Returns 0 if there is none.
+[[nodiscard]] std::uint64_t take_decimal(std::string_view& text) noexcept;
 
 }  // namespace artillery::detail

@@ -35,6 +35,9 @@ void drain_procedure::update(node_step& step, bool is_serving) {
     auto result = has_chain ? advance(each, step)
                             : call_result{.error = errc::not_serving,
                                           .text = "this node is no replica or spare of a shared chain: see its status"};
+    // With many chains, only the table has drains. But `chain remove` and release 0.4 keep nodes out of the root.
+    if (step.settings.chains != 0 && std::ranges::count(step.newest_view().kept_out, each.node) == 0)
+      result = call_result{};
     if (!result && step.has_reached(each.until)) {
       result = {.error = errc::timed_out,
                 .text = "the drain of " + step.lives.name_of(each.node) +

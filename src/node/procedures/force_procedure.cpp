@@ -38,14 +38,15 @@ void force_procedure::on_reply(node_reply reply) {
   if (attempt_) attempt_->reply = std::move(reply);
 }
 
-force_procedure::progress force_procedure::update(node_step& step, bool belongs, bool is_leaving) {
+force_procedure::progress force_procedure::update(node_step& step, succession& successor, bool belongs,
+                                                  bool is_leaving) {
   for (const force_call& each : std::exchange(calls_, {})) {
     const std::error_code error = is_leaving ? errc::not_running : objection_to(each, step, belongs);
     if (error) step.out.results.push_back({each.call, error});
     if (!error) attempt_ = attempt{each, step.now};
   }
-  if (attempt_ && !attempt_->has_asked) ask_register(step);
-  return attempt_ && attempt_->reply ? finish(step) : progress::none;
+  if (attempt_ && !attempt_->has_asked) ask_register(step, successor);
+  return attempt_ && attempt_->reply ? finish(step, successor) : progress::none;
 }
 
 std::error_code force_procedure::objection_to(const force_call& call, const node_step& step, bool belongs) const {
@@ -58,7 +59,7 @@ std::error_code force_procedure::objection_to(const force_call& call, const node
 
 /// Waits until the lease has ended. If it is renewed meanwhile, a majority of the voters did that, whatever other
 /// requests result in. An earlier request proves nothing: its voters may have ended since they answered.
-void force_procedure::ask_register(node_step& step) {
+void force_procedure::ask_register(node_step& step, succession& successor) {
   const replication::replica_status& here = step.facts.replica;
   if (here.lease_requested_at > attempt_->begun_at) return end(errc::has_quorum, step);
   if (!step.has_reached(std::max(here.confirmed_until(), started_at_ + others_answer_within))) return;
@@ -69,11 +70,17 @@ void force_procedure::ask_register(node_step& step) {
   }
   constexpr ticket reply{ticket::owner::force};
   const endpoint voter_at = step.published(step.facts.voter_at);
-  attempt_->has_asked = true;
   const std::uint64_t listed_in = step.is_chain_replica() ? here.view.epoch
                                   : step.has_restarted()  ? here.stored_epoch
                                                           : 0;
-  inherited_ = {{std::max(here.last_epoch, replication::epoch_of_view(listed_in)), here.last}, step.size()};
+  // It stays the same while it is stored, although writes may go on.
+  if (!attempt_->fork) attempt_->fork = {std::max(here.last_epoch, replication::epoch_of_view(listed_in)), here.last};
+  if (!successor.prepare_force(*attempt_->fork, step)) {
+    if (const std::error_code error = successor.store_error()) end(error, step);
+    return;
+  }
+  attempt_->has_asked = true;
+  former_size_ = step.size();
   if (takes_any_copy(attempt_->call, step)) {
     replication::view basis = here.view.epoch != 0 ? here.view : first_view_of(step.settings, {});
     // The mark of a restore is no epoch of a view, and lies days ahead.
@@ -89,7 +96,7 @@ void force_procedure::ask_register(node_step& step) {
 
 /// The replica receives the new view from the register, and adopts it. After a restart, it first makes sure that no
 /// other replica serves, and then adopts another view.
-force_procedure::progress force_procedure::finish(node_step& step) {
+force_procedure::progress force_procedure::finish(node_step& step, succession& successor) {
   const node_reply reply = *attempt_->reply;
   const replication::replica_status& here = step.facts.replica;
   if (reply.error) {
@@ -98,8 +105,7 @@ force_procedure::progress force_procedure::finish(node_step& step) {
   }
   if (!attempt_->replied_at) attempt_->replied_at = step.now;
   // Records of the lost chain may have arrived while the voters were asked.
-  if (here.last_epoch < reply.view.epoch) inherited_.fork.seq = here.last;
-  inherited_.first_epoch = reply.view.epoch;
+  if (here.last_epoch < reply.view.epoch) successor.prepare_force({attempt_->fork.value().epoch, here.last}, step);
   const bool is_adopted = here.view.epoch >= reply.view.epoch && !here.is_passive;
   if (!is_adopted && !step.has_reached(*attempt_->replied_at + adoption_timeout)) return progress::has_register;
   if (!is_adopted || (here.role == replication::role::none && !attempt_->call.needs_no_copy)) {

@@ -91,7 +91,7 @@ void leave_procedure::on_reply(const node_reply& reply) {
 }
 
 void leave_procedure::update(node_step& step) {
-  if (request_ && !going_) request_->is_forced ? go(*request_, step) : decide(*request_, step);
+  if (request_ && !going_) request_->is_forced ? go(*request_, true, step) : decide(*request_, step);
   if (!request_ || !going_) return;
   const bool is_done = step.has_reached(going_->replica_until) && going_->has_left_cluster;
   if (!is_done && !step.has_reached(going_->until)) return;
@@ -107,8 +107,10 @@ std::optional<release_verdict> leave_procedure::judge(request& own, node_step& s
   const bool has_part = step.is_chain_replica() || here.voters != 0 || (here.holds_log && chain.epoch != 0);
   if (step.facts.is_private || !has_part || mutant(node_mutation::leaves_with_last_copy)) return release_verdict{};
   const ticket reply{ticket::owner::leave, own.calls.front()};
-  if (auto fresh = own.survey.poll(own.asks_all ? step.lives.others() : nodes_in_view(chain), reply, step))
+  if (auto fresh = own.survey.poll(own.asks_all ? step.lives.others() : nodes_in_view(chain), reply, step)) {
     own.reports = std::move(fresh);
+    own.asked_at = own.survey.asked_at();
+  }
   if (!own.reports) return std::nullopt;
   peer_reports& reports = *own.reports;
   reports.insert_or_assign(step.settings.id, here);
@@ -177,7 +179,7 @@ void leave_procedure::decide(request& own, node_step& step) {
       step.log(log_level::warning, std::string{last_copy_leaves_notice} + note_on_root(step.settings));
     if (own_report(step).holds_log) step.log(log_level::warning, std::string{last_log_leaves_notice});
   }
-  go(own, step);
+  go(own, !is_last_copy || verdict->lacks != shortfall::copy, step);
 }
 
 /// Returns whether the entries that this node has accepted as the leader have finished.
@@ -203,7 +205,9 @@ bool leave_procedure::withdraw(request& own, node_step& step) {
       step.act(action::send_message{each.id.node, std::string{topic}, {}, removal_wait_max});
     }
   }
-  return step.has_reached(*own.retired_at + removal_wait_max);
+  // The node that this one relies on may have begun to leave since an earlier report.
+  return step.has_reached(*own.retired_at + removal_wait_max) &&
+         (own.asked_at >= *own.retired_at || own.survey.error());
 }
 
 /// Undoes `resign` and `withdraw`: the others are gone, or leave, too.
@@ -225,12 +229,12 @@ void leave_procedure::report_wait(request& own, std::string text, bool is_logged
 
 /// Leaves now, without waiting for others to have the data. The others drop the replica when they learn that the node
 /// leaves. A retired replica then notifies the tail, which need not wait for its lease to end.
-void leave_procedure::go(request& own, node_step& step) {
+void leave_procedure::go(request& own, bool expects_drop, node_step& step) {
   const bool is_listed = step.is_chain_replica() && step.facts.replica.view.replicas.size() > 1;
   going_ = going{step.now + going_max, step.now};
   if (is_listed || own.retired_at) {
     step.act(action::retire{});
-    going_->replica_until += is_listed ? removal_wait_max : notice_wait;
+    going_->replica_until += is_listed && expects_drop ? removal_wait_max : notice_wait;
   }
   step.act(action::leave_cluster{of_leaving_cluster, own.reason});
 }

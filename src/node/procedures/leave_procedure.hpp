@@ -52,6 +52,7 @@ private:
     peer_survey survey;
     bool asks_all = false;  ///< also the nodes outside the view, since the chain needs a successor
     std::optional<peer_reports> reports;
+    time_point asked_at{};  ///< for these reports
     time_point admits_at{};
     std::optional<time_point> resigned_at;
     std::optional<time_point> retired_at;
@@ -72,7 +73,7 @@ private:
   [[nodiscard]] static bool withdraw(request& own, node_step& step);
   static void keep_place(request& own, node_step& step);
   static void report_wait(request& own, std::string text, bool is_logged, node_step& step);
-  void go(request& own, node_step& step);
+  void go(request& own, bool expects_drop, node_step& step);
   static void complete(request& own, std::error_code error, node_step& step);
 
   std::optional<request> request_;

@@ -7,6 +7,7 @@
 
 #include "node/diagnosis/advice.hpp"
 #include "node/diagnosis/finding_codec.hpp"
+#include "node/life_cycle/copy_policy.hpp"
 
 namespace artillery::detail {
 
@@ -45,6 +46,7 @@ bool confirms_loss(const node_reply& reply) {
 }  // namespace
 
 void loss_recovery::on_reply(node_reply reply) {
+  if (reply.of.asks != ticket::question::none) return survey_.on_reply(reply);
   if (inquiry_) inquiry_->reply = std::move(reply);
 }
 
@@ -59,33 +61,25 @@ void loss_recovery::update(node_step& step, bool has_chain) {
   }
   if (!loss_.since) loss_.since = step.now;
   if (answered) handle_reply(*answered, *lost, step);
+  loss_.counts_copies = loss_.counts_copies && may_return_empty(*lost, step);
+  if (loss_.counts_copies) count_copies(step);
   if (!step.has_reached(loss_.returns_by)) return;
+  const bool is_settled = loss_.conflict || step.has_reached(*loss_.since + settle_time(*lost, chain));
+  if (!inquiry_ && !loss_.counts_copies && is_settled && step.has_reached(loss_.asks_at)) ask(*lost, step);
   if (loss_.conflict) {
     loss_.conflict = chain_conflict{chain_conflict::reason::data_lost, lost->restarted,
                                     explain_lost_data(*lost, loss_.copies, step)};
   }
-  const bool is_settled = loss_.conflict || step.has_reached(*loss_.since + settle_time(*lost, chain));
-  if (!inquiry_ && is_settled && step.has_reached(loss_.asks_at)) ask(*lost, step);
 }
 
 /// The voters know whether the view is still in force. A node without a register asks the replicas through its client.
 /// If they do not answer, its view may merely be outdated, so it asks the voters for their findings. During the
 /// conflict, only a probe lets the client learn of a newer view.
 void loss_recovery::ask(const lost_copies& lost, node_step& step) {
-  if (loss_.conflict && may_return_empty(lost, step)) return ask_for_copies(step);
+  if (loss_.conflict && may_return_empty(lost, step)) return count_copies(step);
   inquiry_ = inquiry{step.newest_view().epoch};
   if (!loss_.conflict && step.settings.has_replica()) return step.act(action::read_register{of_recovery});
   step.act(action::probe_chain{of_recovery, loss_answer_timeout});
-}
-
-void loss_recovery::ask_for_copies(node_step& step) {
-  copy_answers answers{step.newest_view(), step.lives};
-  if (last_answers_) answers.keep_forgotten(*last_answers_, step.lives);
-  answers.take(step.settings.id, copy_answers::answer_of(step.facts.replica));
-  if (answers.missing().empty()) return handle_copies(answers, step);
-  step.act(action::ask_members{of_recovery, std::string{node_config::copy_topic},
-                               bytes{std::string{copy_answers::question}}, answers.missing(), loss_answer_timeout});
-  inquiry_ = inquiry{answers.epoch(), std::move(answers)};
 }
 
 void loss_recovery::ask_voters(node_step& step) {
@@ -102,11 +96,6 @@ void loss_recovery::handle_reply(const inquiry& asked, const lost_copies& lost, 
   const node_reply& reply = *asked.reply;
   loss_.asks_at = step.now + loss_retry;
   if (step.newest_view().epoch != asked.epoch) return;
-  if (asked.copies) {
-    copy_answers answers = *asked.copies;
-    for (const auto& [from, text] : reply.answers) answers.take(from, text);
-    return handle_copies(answers, step);
-  }
   if (asked.asks_voters) {
     if (!reply.answers.empty()) loss_.conflict = confirms_loss(reply) ? std::optional{chain_conflict{}} : std::nullopt;
     return;
@@ -116,23 +105,42 @@ void loss_recovery::handle_reply(const inquiry& asked, const lost_copies& lost, 
     return;
   }
   if (reply.error || reply.view.epoch != asked.epoch || loss_.conflict) return;
-  if (may_return_empty(lost, step)) return ask_for_copies(step);
+  if (may_return_empty(lost, step)) return count_copies(step);
   loss_.conflict.emplace();
 }
 
-void loss_recovery::handle_copies(const copy_answers& answers, node_step& step) {
+/// The chain may have dropped nodes that keep their copies. These still count after membership has forgotten them.
+void loss_recovery::note_possible_holders(const node_step& step) {
+  const replication::view& chain = step.newest_view();
+  if (std::exchange(holders_epoch_, chain.epoch) != chain.epoch) holders_.clear();
+  std::erase_if(holders_, [&](const node_id& who) { return step.lives.is_present(who) || step.lives.is_gone(who); });
+  for (const auto& some : {nodes_in_view(chain), step.lives.possible_copies(), std::vector{step.settings.id}})
+    holders_.insert(some.begin(), some.end());
+  for (const replication::replica_id& each : chain.readers) holders_.insert(each.node);
+}
+
+void loss_recovery::count_copies(node_step& step) {
+  note_possible_holders(step);
+  const auto reports = survey_.poll({holders_.begin(), holders_.end()}, of_recovery, step);
+  loss_.counts_copies = !reports;
+  if (!reports) return;
   const replication::view& chain = step.newest_view();
   loss_.asks_at = step.now + loss_retry;
   step.wake_at(loss_.asks_at);
-  last_answers_ = answers;
+  std::erase_if(holders_,
+                [&](const node_id& who) { return reports->contains(who) && has_no_copy(reports->at(who), chain); });
   // One node is enough, and all of them know this one.
-  if (answers.show_no_copy() && chain.replicas.front().id.node == step.settings.id)
+  if (holders_.empty() && chain.replicas.front().id.node == step.settings.id)
     step.act(action::change_view{replication::view_change::restart(chain.epoch), return_max});
-  if (answers.show_no_copy() && std::exchange(restarted_from_, chain.epoch) != chain.epoch) {
+  if (holders_.empty() && std::exchange(restarted_from_, chain.epoch) != chain.epoch) {
     loss_.returns_by = step.now + return_max;
     return step.log(log_level::warning, std::string{empty_return_notice});
   }
-  loss_.copies = describe_copies(answers.with_copy(), answers.missing(), step.lives);
+  std::vector<node_id> with_copy;
+  std::vector<node_id> silent;
+  for (const node_id& who : holders_)
+    (reports->contains(who) && reports->at(who).last.seq != 0 ? with_copy : silent).push_back(who);
+  loss_.copies = describe_copies(with_copy, silent, step.lives);
   if (!loss_.conflict) loss_.conflict.emplace();
 }
 

@@ -1,11 +1,13 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "node/node_step.hpp"
-#include "node/procedures/copy_answers.hpp"
+#include "node/procedures/peer_survey.hpp"
 
 namespace artillery::detail {
 
@@ -31,24 +33,26 @@ private:
     time_point returns_by{};
     std::string copies;  ///< which nodes may still hold objects, as text
     std::optional<chain_conflict> conflict;
+    bool counts_copies = false;  ///< until the next round of `survey_` ends
   };
   /// A request whose reply has not been handled yet.
   struct inquiry {
-    std::uint64_t epoch = 0;               ///< of the view whose replicas are gone
-    std::optional<copy_answers> copies{};  ///< none: it asks whether that view is still in force
+    std::uint64_t epoch = 0;  ///< of the view whose replicas are gone
     std::optional<node_reply> reply{};
     bool asks_voters = false;  ///< whether they report the loss, too
   };
 
   void ask(const lost_copies& lost, node_step& step);
-  void ask_for_copies(node_step& step);
   void ask_voters(node_step& step);
   void handle_reply(const inquiry& asked, const lost_copies& lost, node_step& step);
-  void handle_copies(const copy_answers& answers, node_step& step);
+  void note_possible_holders(const node_step& step);
+  void count_copies(node_step& step);
 
   suspected_loss loss_;
   std::optional<inquiry> inquiry_;
-  std::optional<copy_answers> last_answers_;
+  peer_survey survey_{{.timeout = std::chrono::seconds{2}, .copy_question = peer_survey::absence_question}};
+  std::set<node_id> holders_;  ///< the nodes that may hold objects of the view of `holders_epoch_`
+  std::uint64_t holders_epoch_ = 0;
   std::uint64_t restarted_from_ = 0;  ///< epoch of the last view from which the chain was to begin again
 };
 

@@ -1,7 +1,6 @@
 #include "node/procedures/peer_survey.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "node/diagnosis/log_copies.hpp"
@@ -20,7 +19,6 @@ constexpr std::size_t surveyed_by_name_max = 24;
 
 constexpr std::string_view epoch_question = "epoch";
 constexpr std::string_view machine_question = "machine";
-constexpr std::string_view position_question = "version";
 
 std::string epoch_answer(const peer_report& own) {
   if (own.epoch == 0) return "0";
@@ -34,14 +32,6 @@ std::string machine_answer(const peer_report& own) {
   if (own.log == log_copy::absent) return "absent";
   if (own.log == log_copy::stopped) return "stopped";
   return own.has_log() ? "complete" : "incomplete";
-}
-
-/// Removes a number and the character after it. Returns 0 if there is none.
-std::uint64_t take_decimal(std::string_view& text) {
-  std::uint64_t value = 0;
-  const char* const end = std::from_chars(text.data(), text.data() + text.size(), value).ptr;
-  text.remove_prefix(std::min(text.size(), static_cast<std::size_t>(end - text.data()) + 1));
-  return value;
 }
 
 /// Release 0.1 sends an empty answer, and a replica with an incomplete log no epoch. The view stands in for both.
@@ -64,21 +54,14 @@ void read_machine_answer(std::string_view text, const node_step& step, peer_repo
   into.holds_log = into.log != log_copy::none && into.log != log_copy::absent;
 }
 
-/// Reads "<commit> <last>", with "@<epoch>" from 0.4 on.
-void read_position_answer(std::string_view text, const node_step& step, peer_report& into) {
-  const bool has_epoch = text.find('@') != std::string_view::npos;
-  into.commit = take_decimal(text);
-  into.last.seq = take_decimal(text);
-  into.last.epoch = has_epoch ? take_decimal(text) : step.facts.replica.last_epoch;
-}
-
 void complete_reports(const node_reply& reply, const node_step& step, peer_reports& all) {
   for (const auto& [from, text] : reply.answers) {
     const auto known = all.find(from);
     if (known == all.end() || known->second.runs == peer_report::release::current) continue;
     if (reply.of.asks == ticket::question::epoch) read_epoch_answer(text, from, step, known->second);
     if (reply.of.asks == ticket::question::machine) read_machine_answer(text, step, known->second);
-    if (reply.of.asks == ticket::question::position) read_position_answer(text, step, known->second);
+    if (reply.of.asks == ticket::question::position)
+      read_copy_answer(text, step.facts.replica.last_epoch, known->second);
   }
 }
 
@@ -141,6 +124,17 @@ std::optional<bytes> answer_survey(std::string_view payload, const node_step& st
   return std::nullopt;
 }
 
+/// The answer is "none" and the epoch of the newest view, or the newest committed record and the newest record.
+std::optional<std::string> answer_on_copy(std::string_view payload, const replication::replica_status& here) {
+  if (here.last == 0 && payload != peer_survey::absence_question) return std::nullopt;
+  if (!here.disk_remark.empty()) return "none 0";
+  const bool is_serving = here.role != replication::role::none && here.role != replication::role::learner;
+  if (here.last == 0 && !is_serving) return "none " + std::to_string(here.view.epoch);
+  return std::to_string(here.commit) + ' ' + std::to_string(here.last) +
+         (payload == peer_survey::position_question ? '@' + std::to_string(here.last_epoch) : "") +
+         (here.machine ? ' ' + std::string{replication::to_string(*here.machine)} : "");
+}
+
 // --- the survey ---
 
 std::optional<peer_reports> peer_survey::poll(const std::vector<node_id>& nodes, ticket reply, node_step& step) {
@@ -169,7 +163,7 @@ void peer_survey::ask(ticket::question what, std::vector<node_id> nodes, ticket 
   const bool is_position = what == ticket::question::position;
   const std::string_view payload = what == ticket::question::report  ? question
                                    : what == ticket::question::epoch ? epoch_question
-                                   : is_position                     ? position_question
+                                   : is_position                     ? how_.copy_question
                                                                      : machine_question;
   reply.asks = what;
   ++open_queries_;
@@ -184,7 +178,7 @@ void peer_survey::ask_older_releases(ticket reply, node_step& step) {
   }
   ask(ticket::question::epoch, older, reply, step);
   ask(ticket::question::machine, older, reply, step);
-  if (how_.needs_positions) ask(ticket::question::position, older, reply, step);
+  if (!how_.copy_question.empty()) ask(ticket::question::position, older, reply, step);
 }
 
 void peer_survey::on_reply(const node_reply& reply) {

@@ -16,6 +16,9 @@ namespace {
 constexpr duration running_nodes_known_after = std::chrono::seconds{3};
 /// Longer than a replica waits for the former ones.
 constexpr duration recovery_restart_max = std::chrono::seconds{20};
+/// Nodes that start together find each other within this time.
+constexpr duration root_returns_within = std::chrono::seconds{10};
+constexpr duration root_restart_timeout = std::chrono::seconds{10};
 
 constexpr std::string_view stays_stopped =
     " A node with a replicated log or without a disk cannot do that: start it with an empty directory.";
@@ -124,7 +127,7 @@ void recover_procedure::on_reply(const node_reply& reply) {
   for (recovery& each : recoveries_) {
     if (each.asked.call != reply.of.number) continue;
     if (reply.of.asks != ticket::question::none) return each.survey.on_reply(reply);
-    each.restarted = reply.error;
+    each.outcome = reply.error;
   }
 }
 
@@ -153,9 +156,25 @@ void recover_procedure::complete_forces(node_step& step) {
   }
 }
 
+root_state recover_procedure::update_root(node_step& step, const recovery_parts& parts, const chain_bootstrap& chain) {
+  if (std::exchange(revives_root_, false) && !parts.successor.is_detached()) {
+    parts.has_lost_data
+        ? step.act(action::change_view{replication::view_change::restart(), root_restart_timeout})
+        : parts.force.begin({.accepts_older_copy = true, .disregards_keys = true, .needs_no_copy = true});
+  }
+  const bool lacks_majority = !has_majority(step.newest_view(), step.lives);
+  return {.is_lost = parts.has_lost_data || (lacks_majority && step.now >= started_at_ + root_returns_within),
+          .is_divided = chain.conflict() && chain.conflict()->why == chain_conflict::reason::two_chains,
+          .may_lack_key = lacks_majority && !step.lives.key_mismatches().empty()};
+}
+
 std::optional<call_result> recover_procedure::advance(recovery& one, node_step& step,
                                                       const recovery_parts& parts) const {
-  if (one.report) return one.restarted ? std::optional{result_of_recovery(*one.restarted, *one.report)} : std::nullopt;
+  if (one.report && one.report->kind == recovery_kind::keep) {
+    if (parts.successor.store(step)) one.outcome.emplace();
+    if (!one.outcome && parts.successor.store_error()) one.outcome = errc::outcome_unknown;
+  }
+  if (one.report) return one.outcome ? std::optional{result_of_recovery(*one.outcome, *one.report)} : std::nullopt;
   const bool only_restarts = one.asked.restart.has_value();
   if (step.has_reached(one.until)) return result_of_recovery(errc::timed_out, {});
   if (!only_restarts && (!step.settings.has_replica() || step.facts.is_private))
@@ -194,10 +213,9 @@ std::optional<call_result> recover_procedure::take_step(recovery& one, recovery_
                                                         const recovery_parts& parts) {
   const recover_call& asked = one.asked;
   if (report.kind == recovery_kind::keep) {
-    parts.successor.overrule(step);
-    return call_result{.recovery = std::move(report)};
-  }
-  if (report.kind == recovery_kind::force) {
+    parts.successor.overrule();
+    step.wake_at(step.now + duration{1});
+  } else if (report.kind == recovery_kind::force) {
     parts.force.begin({.call = asked.call,
                        .accepts_older_copy = true,
                        .disregards_keys = asked.how.ignores_other_keys,

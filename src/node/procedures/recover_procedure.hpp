@@ -8,6 +8,7 @@
 #include "node/procedures/force_procedure.hpp"
 #include "node/procedures/peer_survey.hpp"
 #include "node/procedures/succession.hpp"
+#include "node/root_state.hpp"
 
 namespace artillery::detail {
 
@@ -44,13 +45,17 @@ public:
   /// Adds the report to the results of `force_procedure`. Call it after that update.
   void complete_forces(node_step& step);
 
+  /// Requests one attempt to restart or force the root here, with any data: a rebuild of the table replaces that.
+  void revive_root() noexcept { revives_root_ = true; }
+  [[nodiscard]] root_state update_root(node_step& step, const recovery_parts& parts, const chain_bootstrap& chain);
+
 private:
   struct recovery {
     recover_call asked;
     time_point until;
-    peer_survey survey{{.needs_positions = true}};
-    std::optional<recovery_report> report{};  ///< set once the step has begun
-    std::optional<std::error_code> restarted{};
+    peer_survey survey{{.copy_question = peer_survey::position_question}};
+    std::optional<recovery_report> report{};   ///< set once the step has begun
+    std::optional<std::error_code> outcome{};  ///< of a step other than a force
   };
 
   [[nodiscard]] std::optional<call_result> advance(recovery& one, node_step& step, const recovery_parts& parts) const;
@@ -59,6 +64,7 @@ private:
 
   time_point started_at_;
   std::vector<recovery> recoveries_;
+  bool revives_root_ = false;
 };
 
 }  // namespace artillery::detail

@@ -8,15 +8,6 @@
 
 namespace artillery::detail {
 
-namespace {
-
-std::string_view value_of(const membership::tag_map& tags, std::string_view key) {
-  const auto found = tags.find(std::string{key});
-  return found == tags.end() ? std::string_view{} : std::string_view{found->second};
-}
-
-}  // namespace
-
 void replica_table::learn(const std::vector<membership::member>& others) {
   runs_.clear();
   malformed_ = 0;
@@ -30,9 +21,9 @@ void replica_table::learn(const std::vector<membership::member>& others) {
 }
 
 void replica_table::learn_one(const membership::member& other) {
-  const std::string_view replica = value_of(other.tags, node_config::replica_tag);
+  const std::string_view replica = tag_of(other, node_config::replica_tag);
   if (replica.empty()) return;  // a client, or a node that takes no part in chains
-  const std::string_view chain = value_of(other.tags, node_config::chain_tag);
+  const std::string_view chain = tag_of(other, node_config::chain_tag);
   const auto tag = parse_replica_tag(replica);
   const auto said = parse_chain_tag(chain);
   // A node can only confirm a list that contains itself. Anything else is forged or a bug, and is ignored.
@@ -42,15 +33,13 @@ void replica_table::learn_one(const membership::member& other) {
     ++malformed_;
     return;
   }
-  const bool present =
-      other.state == membership::member_state::alive || other.state == membership::member_state::suspect;
   node_run one{{{other.id, tag->incarnation}, tag->at},
                other.name,
                tag->voter_port,
                tag->expect,
                {},
                0,
-               present,
+               is_present(other.state),
                tag->uses_leases,
                tag->restored};
   if (said) {

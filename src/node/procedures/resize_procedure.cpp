@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/deadline.hpp"
-#include "node/chain_tags.hpp"
 #include "node/diagnosis/pending_changes.hpp"
 #include "node/mutant.hpp"
 
@@ -46,11 +45,9 @@ std::string explain_missing_vote(const peer_reports& answers, const node_step& s
 /// Returns where to resize if this node waits beside a private chain, which it cannot use. Otherwise the text is empty.
 std::string refer_to_lone_node(const node_step& step) {
   if (!step.settings.has_replica() || step.facts.is_private || step.genesis != 0) return {};
-  for (const membership::member& each : step.facts.members) {
-    const auto text = each.tags.find(std::string{node_config::replica_tag});
-    const auto tag = text == each.tags.end() ? std::nullopt : parse_replica_tag(text->second);
-    if (tag && tag->expect == 1 && step.lives.is_present(each.id))
-      return "this node has no chain yet. To share the private chain of " + step.lives.name_of(each.id) +
+  for (const node_id& each : step.lives.others()) {
+    if (step.lives.expect_of(each) == 1)
+      return "this node has no chain yet. To share the private chain of " + step.lives.name_of(each) +
              ", resize at that node";
   }
   return {};

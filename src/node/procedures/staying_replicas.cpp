@@ -6,29 +6,20 @@
 
 #include "node/life_cycle/copy_policy.hpp"
 #include "node/mutant.hpp"
+#include "node/voter_roll.hpp"
 
 namespace artillery::detail {
-
-namespace {
-
-std::string_view zone_of_replica(const node_id& who, const node_facts& facts) {
-  const auto member = std::ranges::find(facts.members, who, &membership::member::id);
-  if (member == facts.members.end()) return {};
-  const auto zone = member->tags.find("zone");
-  return zone == member->tags.end() ? std::string_view{} : std::string_view{zone->second};
-}
-
-}  // namespace
 
 /// Voters win ties, so the choice stays the same after the hand-over. Then the replicas nearest to the head win.
 std::vector<node_id> choose_staying(const peer_reports& answers, const node_step& step) {
   const replication::view& chain = step.newest_view();
+  const voter_roll roll{chain, step.facts, step.lives};
   std::vector<node_id> staying;
   const auto rank = [&](const replication::member& one) {
     const node_id& who = one.id.node;
     const peer_report& answer = answers.at(who);
-    const auto in_zone = std::ranges::count(staying, zone_of_replica(who, step.facts),
-                                            [&](const node_id& other) { return zone_of_replica(other, step.facts); });
+    const auto in_zone =
+        std::ranges::count(staying, roll.zone_of(who), [&](const node_id& other) { return roll.zone_of(other); });
     const bool is_kept =
         std::ranges::count(step.known_size.keep, who) != 0 && !mutant(node_mutation::shrink_ignores_keep);
     return std::tuple{std::ranges::count(staying, who) == 0,

@@ -18,8 +18,14 @@ constexpr std::array<std::pair<change_kind, std::string_view>, 3> change_words{
 
 }  // namespace
 
-void request_change(const replication::view_change& what, node_step& step) {
+void request_change(replication::view_change what, node_step& step) {
   const replication::view& chain = step.newest_view();
+  // A view keeps only so many nodes out. The oldest absent one makes room for the next request.
+  if (what.what == change_kind::remove && chain.kept_out.size() + 1 >= replication::view_replicas_max) {
+    const auto absent =
+        std::ranges::find_if(chain.kept_out, [&](const auto& id) { return !step.lives.is_present(id); });
+    if (absent != chain.kept_out.end()) what = replication::view_change::readmit(*absent);
+  }
   const node_id& tail = chain.replicas.back().id.node;
   const bool adds = what.what == change_kind::add;
   if (step.lives.is_own(tail) || (!adds && step.is_chain_replica()))

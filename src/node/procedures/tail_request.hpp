@@ -13,7 +13,7 @@ namespace artillery::detail {
 inline constexpr std::string_view tail_request_topic = "artillery.change";
 
 /// `what` adds, removes or readmits a node.
-void request_change(const replication::view_change& what, node_step& step);
+void request_change(replication::view_change what, node_step& step);
 /// Has one of these nodes admitted beyond the chain's size, unless the chain admits nodes by itself, or one of them has
 /// joined already. `next_at` paces the requests.
 void admit_successor(const std::vector<node_id>& successors, time_point& next_at, node_step& step);

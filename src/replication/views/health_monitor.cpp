@@ -135,6 +135,10 @@ void health_monitor::stop_suspecting(link_table& links, const replica_step& step
 
 bool health_monitor::is_witnessed(const view& next, const join_requests& joins, const replica_step& step) {
   std::vector<node_id> accused;
+  const bool drops_others =
+      next.replicas.size() < step.place.view().replicas.size() && is_replica(next, step.place.self());
+  // A retired replica may end at any moment, so the chain must not come to rely on it.
+  if (step.config.has_witnesses && step.place.listens_at().is_none() && drops_others) return false;
   for (const member& each : step.place.view().replicas) {
     if (!step.config.has_witnesses || next.replicas.size() > 1 || is_replica(next, each.id)) continue;
     const node_id& who = each.id.node;

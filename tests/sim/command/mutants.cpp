@@ -81,7 +81,8 @@ std::vector<room> rooms_with_mutants() {
     } else if (one.name == "nodes") {
       add_mutants<artillery::detail::node_mutation>(one, artillery::detail::node_mutation_names, any, [](auto which) {
         using enum artillery::detail::node_mutation;
-        return which != evicts_without_witness && which != shrink_drops_last_copy && which != shrinks_unconfirmed;
+        return which != relies_on_leaving_node && which != joins_with_unsaved_writes &&
+               which != shrink_drops_last_copy && which != shrinks_unconfirmed;
       });
       add_mutants<replication::machines::log_mutation>(one, replication::machines::log_mutation_names, any, any);
       add_mutants<replication::machines::term_mutation>(one, replication::machines::term_mutation_names, any, any);

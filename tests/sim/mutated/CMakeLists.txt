@@ -33,3 +33,15 @@ target_link_libraries(artillery_mutated_nodes
   PUBLIC artillery_mutated_chain artillery_mutated_discovery artillery_mutated_membership)
 artillery_mutated(chains chains)
 target_link_libraries(artillery_mutated_chains PUBLIC artillery_mutated_nodes)
+
+# Only the cores of a node and of many chains, which build in a fraction of the time. In a program that links the plain
+# worlds, these objects take the place of the plain cores.
+foreach(core IN ITEMS node chains)
+  get_target_property(sources artillery_${core} ARTILLERY_CORE_SOURCES)
+  list(TRANSFORM sources PREPEND "${PROJECT_SOURCE_DIR}/src/${core}/")
+  add_library(artillery_mutated_${core}_core OBJECT EXCLUDE_FROM_ALL ${sources})
+  target_compile_definitions(artillery_mutated_${core}_core PUBLIC ARTILLERY_MUTANTS)
+  target_include_directories(artillery_mutated_${core}_core PRIVATE "${PROJECT_SOURCE_DIR}/src")
+  target_link_libraries(artillery_mutated_${core}_core PRIVATE artillery_${core} artillery_warnings cereal::cereal)
+  set_target_properties(artillery_mutated_${core}_core PROPERTIES UNITY_BUILD ${ARTILLERY_UNITY} CXX_EXTENSIONS OFF)
+endforeach()

@@ -2,6 +2,7 @@
 """Runs each scenario in each configuration with real processes, and prints the table. See README.md."""
 
 import argparse
+import dataclasses
 import fnmatch
 import os
 import subprocess
@@ -36,6 +37,8 @@ def parse_arguments():
     parser.add_argument("--etcd", type=Path, default=ROOT / "build/storage-peers/usr/bin/etcd")
     parser.add_argument("--logs", type=Path, default=ROOT / "build/check/guarantees", help="folder for the cells' logs")
     parser.add_argument("--jobs", type=int, default=min(os.cpu_count() + 1, 4), help="cells at a time")
+    parser.add_argument("--chains", type=int, help="number of chains in the configurations with many")
+    parser.add_argument("--repeat", type=int, default=1, help="runs of each cell")
     parser.add_argument("--inside", nargs=3, help=argparse.SUPPRESS)
     given = parser.parse_args()
     given.artillery = given.artillery or given.build / "tools/artillery/artillery"
@@ -49,7 +52,10 @@ def play(given, scenario, configuration, folder):
     """Runs inside the namespaces. The last line of the output is the cell's summary."""
     make_network()
     with Processes(Path(folder)) as processes:
-        cell = Cell(processes, CONFIGURATIONS[configuration], given)
+        chosen = CONFIGURATIONS[configuration]
+        if chosen.chains and given.chains:
+            chosen = dataclasses.replace(chosen, chains=given.chains)
+        cell = Cell(processes, chosen, given)
         try:
             SCENARIOS[scenario](cell)
             cell.finish()
@@ -62,11 +68,11 @@ def play(given, scenario, configuration, folder):
     return 0
 
 
-def run_cell(given, scenario, configuration):
+def run_cell(given, scenario, configuration, number):
     if reason := reason_to_omit(scenario, CONFIGURATIONS[configuration]):
         print(f"{'-':13}{scenario}/{configuration}: {reason}\n", end="", flush=True)
         return "-"
-    began, log = time.monotonic(), given.logs / f"{scenario}.{configuration}.log"
+    began, log = time.monotonic(), given.logs / f"{scenario}.{configuration}{f'.{number}' if number else ''}.log"
     with tempfile.TemporaryDirectory() as folder, log.open("w") as output:
         words = ["setpriv", "--pdeathsig", "KILL", *ISOLATED, sys.executable, "-Bu", *sys.argv,
                  "--inside", scenario, configuration, folder]
@@ -106,8 +112,9 @@ def main():
     given.logs.mkdir(parents=True, exist_ok=True)
     began = time.monotonic()
     with ThreadPoolExecutor(given.jobs) as pool:
-        verdicts = list(pool.map(lambda cell: run_cell(given, *cell), cells))
-    print_table(dict(zip(cells, verdicts)))
+        runs = [(*cell, number) for number in range(given.repeat) for cell in cells]
+        verdicts = list(pool.map(lambda each: run_cell(given, *each), runs))
+    print_table({cell: "FAILED" if "FAILED" in verdicts[i::len(cells)] else verdicts[i] for i, cell in enumerate(cells)})
     print(f"{verdicts.count('ok')} passed, {verdicts.count('FAILED')} failed, {verdicts.count('-')} without meaning, "
           f"in {time.monotonic() - began:.0f} s. Logs: {given.logs}")
     return int("FAILED" in verdicts)

@@ -52,7 +52,7 @@ bool chains_operator::follow_advice(bool are_all_up) {
   };
   bool gives_up_nodes = says("give them up");
   bool has_acted = false;
-  for (std::size_t chain = 0; chain < known.chains.size() && says("artillery chain restart"); ++chain) {
+  for (std::size_t chain = 0; chain < known.chains.size() && says("at the node with the most complete copy"); ++chain) {
     if (known.chains[chain].copies != 0) continue;
     if (are_all_up && site_.cluster.checks_of_chains()[chain].must_return_by_itself()) continue;
     (restart(chain) ? has_acted : gives_up_nodes) = true;

@@ -17,7 +17,10 @@ using namespace std::chrono_literals;
 std::vector<node_config> nodes_of(life_episode episode) {
   using enum life_episode;
   const bool has_six = episode == replacement || episode == scale_in || episode == lost_third;
-  std::vector<node_config> all(has_six ? 6 : episode == recovery ? 5 : episode == spare_returns ? 4 : 3);
+  std::vector<node_config> all(has_six                                          ? 6
+                               : episode == recovery                            ? 5
+                               : episode == spare_returns || episode == upgrade ? 4
+                                                                                : 3);
   for (std::size_t i = 0; i < all.size(); ++i) {
     all[i].name = all[i].directory = "n" + std::to_string(i);
     all[i].expect = episode == recovery ? 5 : 3;
@@ -32,7 +35,12 @@ life_story::life_story(world& where, node_cluster& cluster, std::vector<const no
 void life_story::stage(life_episode episode) {
   const std::size_t first = machines_.front().config.expect;
   cluster_.note("life_episodes", machines_.front());
-  for (machine& each : machines_) each.is_in_service = each.index < first;
+  const bool needs_all_copies = episode == life_episode::replacement && random_.chance(1, 3);
+  for (machine& each : machines_) {
+    each.is_in_service = each.index < first;
+    each.speaks_0_4 = episode == life_episode::upgrade;
+    if (needs_all_copies) each.config.replicas_min = first;
+  }
   for (machine& each : machines_) cluster_.start(each);
   if (!(first == 1 ? checks_.await_service("N4", 20s) : checks_.await_rest(first))) return;
   switch (episode) {
@@ -41,6 +49,7 @@ void life_story::stage(life_episode episode) {
     case life_episode::lossy_host: return lose_packets();
     case life_episode::crash_loop: return crash_repeatedly();
     case life_episode::lost_third: return lose_third();
+    case life_episode::upgrade: return upgrade();
     case life_episode::reimaging: return reimage_first_node();
     case life_episode::recovery: return recover_without_majority();
     case life_episode::spare_returns: return need_replaced_node();
@@ -89,6 +98,21 @@ std::error_code life_story::recover_at(machine& at) {
   return run([&at](auto done) { at.process->recover(std::move(done)); });
 }
 
+bool life_story::crash_in_recovery(machine& at) {
+  const auto genesis = [&at] { return at.directory.vote.value_or(replication::voter_state{}).genesis; };
+  const std::uint64_t former = genesis();
+  const auto has_ended = std::make_shared<bool>(false);
+  cluster_.note("forces", at);
+  cluster_.checks().on_operator();
+  at.process->recover([has_ended](const detail::call_result&) { *has_ended = true; });
+  world_.run_until([&] { return *has_ended || genesis() != former; }, 70s);
+  if (genesis() == former) return false;
+  world_.run_for(std::chrono::milliseconds{random_.below(20)});
+  cluster_.kill(at, true);
+  cluster_.start(at);
+  return true;
+}
+
 std::vector<machine*> life_story::replicas_of(const node_checks& chain) {
   std::vector<machine*> all;
   for (machine& each : machines_) {
@@ -104,7 +128,8 @@ machine& life_story::any_of(const std::vector<machine*>& some) {
 // --- one chain or many ---
 
 void life_story::replace_hosts() {
-  const bool has_lower_expect = cluster_.checks_of_chains().empty() && random_.chance(1, 2);
+  const bool has_lower_expect =
+      cluster_.checks_of_chains().empty() && machines_.front().config.replicas_min == 1 && random_.chance(1, 2);
   for (std::size_t i = 0; i < machines_.size(); ++i) {
     machine& next = machines_[(i + 3) % machines_.size()];
     if (has_lower_expect) next.config.expect = 2;
@@ -138,8 +163,16 @@ void life_story::lose_packets() {
     const std::vector<std::uint64_t> since = checks_.epochs();
     cluster_.note("lossy_spells", at);
     const bool only_inbound = random_.chance(1, 2);
-    cluster_.hosts().set_loss(at.index, static_cast<std::uint32_t>(random_.between(100, 300)), only_inbound);
-    world_.run_for(8s);
+    const auto loss = static_cast<std::uint32_t>(random_.between(100, 300));
+    cluster_.hosts().set_loss(at.index, loss, only_inbound);
+    // With a third replica, the healthy ones nearly always drop the lossy one first.
+    const std::size_t third = (at.index + 1) % machines_.size();
+    for (std::size_t i = 0; i < machines_.size() && spell != 0; ++i) {
+      if (i == third) continue;
+      cluster_.hosts().stall(third, i, 8s);
+      cluster_.hosts().stall(i, third, 8s);
+    }
+    stall_streams(at, loss, 8s);
     cluster_.hosts().set_loss(at.index, 0, false);
     checks_.check_never_alone(at, since);
     // A restart ends the backoff of the nodes that were dropped.
@@ -147,6 +180,20 @@ void life_story::lose_packets() {
     for (machine& each : machines_) cluster_.kill(each, false);
     for (machine& each : machines_) cluster_.start(each);
     world_.run_for(3s);
+  }
+}
+
+/// A lost segment stalls its stream for 200 ms, and each lost retransmission doubles that.
+void life_story::stall_streams(const machine& at, std::uint32_t loss, duration length) {
+  std::vector<time_point> stalled_until(machines_.size());
+  for (const time_point end = world_.now() + length; world_.now() < end; world_.run_for(50ms)) {
+    for (const machine& from : machines_) {
+      if (&from == &at || world_.now() <= stalled_until[from.index] || !random_.chance(loss, 1000)) continue;
+      duration stall = 200ms;
+      while (world_.now() + stall < end && random_.chance(loss, 1000)) stall = 2 * stall + 200ms;
+      stalled_until[from.index] = world_.now() + stall;
+      cluster_.hosts().stall(from.index, at.index, stall);
+    }
   }
 }
 
@@ -179,6 +226,23 @@ void life_story::lose_third() {
   if (checks_.await_rest(3)) checks_.check_keys();
 }
 
+void life_story::upgrade() {
+  machine& successor = machines_.back();
+  successor.speaks_0_4 = random_.chance(1, 2);
+  for (machine& each : machines_) {
+    if (each.index == 1) {
+      add(successor);
+      if (checks_.await_service("N4", 30s)) retire(each);
+    } else {
+      cluster_.stop(each);
+      each.speaks_0_4 = false;
+      cluster_.start(each);
+    }
+    if (!checks_.await_rest(3)) return;
+  }
+  checks_.check_keys();
+}
+
 // --- one chain ---
 
 void life_story::reimage_first_node() {
@@ -205,7 +269,8 @@ void life_story::reimage_first_node() {
 void life_story::recover_without_majority() {
   for (std::size_t i = 2; i < machines_.size(); ++i) cluster_.kill(machines_[i], true);
   world_.run_for(15s);
-  std::error_code error = recover_at(machines_[0]);
+  const bool has_crashed = random_.chance(1, 2) && crash_in_recovery(machines_[0]);
+  std::error_code error = has_crashed ? std::error_code{} : recover_at(machines_[0]);
   if (error == errc::stale_epoch) error = recover_at(machines_[1]);
   if (error) return cluster_.checks().fail("N1: the recovery fails: " + error.message());
   if (!checks_.await_service("N5", 15s)) return;

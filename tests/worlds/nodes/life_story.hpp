@@ -17,6 +17,7 @@ enum class life_episode : std::uint8_t {
   lossy_host,
   crash_loop,  ///< a node that has crashed again and again becomes needed
   lost_third,  ///< two of six hosts are lost at once
+  upgrade,     ///< nodes of 0.4 restart one by one as this release, and a host is replaced half-way
   // --- only with one chain ---
   reimaging,       ///< the first node starts without its directory, and with its first settings
   recovery,        ///< three of five voters are lost, and return after a recovery
@@ -42,8 +43,10 @@ private:
   void replace_hosts();
   void scale_in();
   void lose_packets();
+  void stall_streams(const machine& at, std::uint32_t loss, duration length);
   void crash_repeatedly();
   void lose_third();
+  void upgrade();
   void reimage_first_node();
   void recover_without_majority();
   void choose_side();
@@ -58,6 +61,8 @@ private:
   /// Returns the error of a call.
   std::error_code run(const std::function<void(node_process::result_handler)>& call);
   std::error_code recover_at(machine& at);
+  /// Begins a recovery, and restarts the node just after it has voted for the new chain. Returns whether it did.
+  bool crash_in_recovery(machine& at);
   [[nodiscard]] std::vector<machine*> replicas_of(const node_checks& chain);
   [[nodiscard]] machine& any_of(const std::vector<machine*>& some);
 

@@ -100,6 +100,7 @@ struct machine {
   log_ailments ailments;
   slewed_clock clock;
   bool has_closed_port = false;  ///< the replicas of its data chains accept no connections
+  bool speaks_0_4 = false;       ///< its node sends and understands only what that release does
   std::uint8_t address = 0;
   bool is_in_service = true;              ///< false: not added yet, or lost for good
   std::shared_ptr<node_process> process;  ///< null: no node runs

@@ -204,6 +204,31 @@ void node_hosts::set_loss(std::size_t index, std::uint32_t loss, bool only_inbou
   }
 }
 
+void node_hosts::stall(std::size_t from, std::size_t to, duration length) {
+  const auto streaming = [this](std::size_t index) {
+    std::vector<host> found;
+    for (const auto& [at, each] : host_at_) {
+      const auto port = static_cast<machine::port>(at.port());
+      const bool has_datagrams = port == machine::port::membership || port == machine::port::voter;
+      if (!has_datagrams && std::ranges::count(hosts_of_[index], each) != 0) found.push_back(each);
+    }
+    return found;
+  };
+  const auto for_each_link = [senders = streaming(from), receivers = streaming(to), this](auto change) {
+    for (const host here : senders) {
+      for (const host there : receivers) (world_.*change)(here, there);
+    }
+  };
+  for_each_link(&world::hold);
+  world_.schedule(world_.now() + length, [for_each_link] { for_each_link(&world::release); });
+}
+
+void node_hosts::cut(std::size_t from, std::size_t to) {
+  for (const host here : hosts_of_[from]) {
+    for (const host there : hosts_of_[to]) world_.cut(here, there);
+  }
+}
+
 void node_hosts::partition(const std::vector<std::size_t>& one_side) {
   std::vector<host> hosts;
   for (const std::size_t each : one_side) hosts.insert(hosts.end(), hosts_of_[each].begin(), hosts_of_[each].end());

@@ -39,14 +39,18 @@ public:
   void end(std::size_t machine, bool loses_power);
   /// Stops or continues all modules of a machine, like SIGSTOP and SIGCONT.
   void set_paused(std::size_t machine, bool is_paused);
-  /// Cuts these machines off from the others, until the world is healed.
   /// Blocks all traffic of one port, as a firewall does, until the world heals.
   void block(const endpoint& at) { world_.isolate(host_at_.at(at)); }
+  /// Cuts these machines off from the others, until the world is healed.
   void partition(const std::vector<std::size_t>& one_side);
+  /// Blocks one direction between two machines, until the world is healed.
+  void cut(std::size_t from, std::size_t to);
   /// Sets the faults between the data chains and their clients at two machines, in both directions.
   void set_chain_faults(std::size_t one, std::size_t other, const link_faults& faults);
-  /// Lets a machine lose this many of a thousand packets. Its streams are delayed instead, as by retransmissions.
+  /// Lets a machine lose this many of a thousand packets. Its streams are delayed instead.
   void set_loss(std::size_t index, std::uint32_t loss, bool only_inbound);
+  /// Stalls the streams from one machine to another, as a retransmission does.
+  void stall(std::size_t from, std::size_t to, duration length);
   /// In a third of the runs, lets time services slew the clocks of the machines. Call it before any time has passed.
   void draw_clocks(std::vector<machine>& machines);
 

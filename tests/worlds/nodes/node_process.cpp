@@ -4,6 +4,8 @@
 #include <variant>
 
 #include "base/assert.hpp"
+#include "base/codec/cursor.hpp"
+#include "node/life_cycle/witnesses.hpp"
 #include "node/module_configs.hpp"
 #include "replication/interface/sizes.hpp"
 #include "replication/register/forced_view.hpp"
@@ -14,6 +16,20 @@ namespace action = detail::action;
 using replication::quorum_core;
 using replication::step_context;
 
+namespace {
+
+/// Returns the part of a report that release 0.4 sends and reads.
+std::string report_of_0_4(std::string_view report) {
+  constexpr int flags = 4;
+  detail::reader in{as_bytes(report)};
+  static_cast<void>(in.take_sized(report.size()));
+  for (int i = 0; i < 2 + flags; ++i) static_cast<void>(in.take_varint());
+  static_cast<void>(in.take_sized(report.size()));
+  return std::string{report.substr(0, report.size() - in.left())};
+}
+
+}  // namespace
+
 node_process::node_process(world& where, node_hosts& hosts, machine& on, detail::random random, observer notify)
     : world_{where},
       machine_{on},
@@ -23,13 +39,7 @@ node_process::node_process(world& where, node_hosts& hosts, machine& on, detail:
                hosts,
                on,
                random.fork("modules"),
-               {.on_member =
-                    [this](const membership::event& what) {
-                      if (chains_ != nullptr) chains_->on_member(what);
-                      detail::node_output output;
-                      static_cast<void>(core_.on_event(what, modules_.now(), output));
-                      carry_out(std::move(output));
-                    },
+               {.on_member = [this](const membership::event& what) { on_member(what); },
                 .on_replica =
                     [this](const replication::event& what) {
                       detail::node_output output;
@@ -87,6 +97,20 @@ detail::node_facts node_process::facts_with_health() const {
 
 // --- the core ---
 
+/// Release 0.4 has no witnesses, and cannot readmit a node.
+void node_process::on_member(const membership::event& what) {
+  const auto* const query = std::get_if<membership::query>(&what);
+  if (machine_.speaks_0_4 && query != nullptr && detail::witnesses::is_question(*query))
+    return perform(action::answer_query{*query, {}});
+  const auto* const message = std::get_if<membership::message>(&what);
+  if (machine_.speaks_0_4 && message != nullptr && message->payload.text().find(" readmit ") != std::string_view::npos)
+    return;
+  if (chains_ != nullptr) chains_->on_member(what);
+  detail::node_output output;
+  static_cast<void>(core_.on_event(what, modules_.now(), output));
+  carry_out(std::move(output));
+}
+
 void node_process::update_soon() {
   if (!core_.needs_update() || std::exchange(is_update_posted_, true)) return;
   modules_.post([this] {
@@ -134,6 +158,9 @@ simulated_modules::reply_handler node_process::reply_to(std::optional<detail::ti
   return [this, to](detail::node_reply reply) {
     if (!to) return;
     reply.of = *to;
+    if (machine_.speaks_0_4 && to->asks == detail::ticket::question::report) {
+      for (auto& [from, text] : reply.answers) text = report_of_0_4(text);
+    }
     core_.on_reply(std::move(reply));
     update_soon();
   };
@@ -202,6 +229,11 @@ void node_process::recover(result_handler done) {
   update_soon();
 }
 
+void node_process::drain(const node_id& which, result_handler done) {
+  core_.drain(expect_result(std::move(done)), which, {}, modules_.now());
+  update_soon();
+}
+
 void node_process::revive_root() {
   core_.revive_root();
   update_soon();
@@ -242,8 +274,10 @@ void node_process::perform(const action::ask_members& what) {
 }
 
 void node_process::perform(const action::answer_query& what) {
-  modules_.with_membership([what](membership::core& cluster, time_point now, auto& out) {
-    static_cast<void>(cluster.answer(what.asked.origin, what.asked.number, what.payload, now, out));
+  const bool is_cut = machine_.speaks_0_4 && what.asked.payload.text() == detail::peer_survey::question;
+  const bytes payload = is_cut ? bytes{report_of_0_4(what.payload.text())} : what.payload;
+  modules_.with_membership([asked = what.asked, payload](membership::core& cluster, time_point now, auto& out) {
+    static_cast<void>(cluster.answer(asked.origin, asked.number, payload, now, out));
   });
 }
 
@@ -357,6 +391,14 @@ void node_process::perform(const action::store_genesis& what) {
   machine_.directory.genesis = what.genesis;
   machine_.directory.is_marked = false;
   if (what.reply) modules_.reply(modules_.expect_reply(reply_to(what.reply)), {});
+}
+
+/// It takes longer than the write of a vote, so that a crash can fall between the two.
+void node_process::perform(const action::store_lineage& what) {
+  modules_.schedule(world_.now() + std::chrono::milliseconds{20}, [this, what] {
+    machine_.directory.lineage = what.known;
+    reply_to(what.reply)({});
+  });
 }
 
 void node_process::perform(const action::leave_register& /*what*/) {

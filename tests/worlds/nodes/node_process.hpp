@@ -61,11 +61,13 @@ public:
   void resize(std::size_t size, const resize_options& how, result_handler done);
   void restart_chain(result_handler done);
   void recover(result_handler done);
+  void drain(const node_id& which, result_handler done);
   void revive_root();
   [[nodiscard]] const detail::root_state& root() const noexcept { return core_.root(); }
 
 private:
   [[nodiscard]] detail::node_facts facts_with_health() const;
+  void on_member(const membership::event& what);
   void update_soon();
   void update();
   void carry_out(detail::node_output output);
@@ -98,7 +100,7 @@ private:
   void perform(const detail::action::force_from_copy& what);
   void perform(const detail::action::leave_register& what);
   void perform(const detail::action::store_genesis& what);
-  void perform(const detail::action::store_lineage& what) { machine_.directory.lineage = what.known; }
+  void perform(const detail::action::store_lineage& what);
   void perform(const detail::action::start_client& what);
   void perform(const detail::action::move_client& what);
   void perform(const detail::action::bind_client& what);

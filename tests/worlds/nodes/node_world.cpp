@@ -75,6 +75,8 @@ public:
         log_{world_, cluster_, options, swarm_.has_damage} {
     for (std::size_t i = 0; i < swarm_.log.size(); ++i) cluster_.machines()[i].log = swarm_.log[i];
     world_.watch(options.watch);
+    detail::random releases{world_.seed_for("releases")};
+    for (machine& each : cluster_.machines()) each.speaks_0_4 = seed % 20 == 7 && releases.chance(1, 2);
     draw_engines(cluster_.machines(), world_.seed_for("engines"));
     if (options.has(fault_family::clock)) cluster_.hosts().draw_clocks(cluster_.machines());
     detail::random random{world_.seed_for("locks")};

@@ -1,9 +1,7 @@
 #include "commands/chain.hpp"
 
 #include <algorithm>
-#include <limits>
 #include <string_view>
-#include <tuple>
 #include <utility>
 
 #include "artillery/node/types.hpp"
@@ -14,6 +12,7 @@
 #include "commands/chain_rebuild.hpp"
 #include "commands/chain_resize.hpp"
 #include "control/client.hpp"
+#include "node/life_cycle/copy_policy.hpp"
 #include "output/chains_text.hpp"
 #include "output/event_text.hpp"
 #include "output/print.hpp"
@@ -154,68 +153,61 @@ constexpr artillery::duration force_wait_min = std::chrono::seconds{15};
 /// The new voter must answer, and two rounds of votes must end, perhaps with one voter down.
 constexpr artillery::duration replace_wait_min = std::chrono::seconds{30};
 
-/// The last record of a copy of the chain's data; 0: no copy.
-std::uint64_t extent_of(const std::string& answer) {
-  return parse_number(std::string_view{answer}.substr(0, answer.find(' '))).value_or(0);
-}
-
+/// The best copy at another agent.
 struct kept_copy {
   std::string holder;
-  std::uint64_t commit = 0;
-  bool has_log = false;     ///< a complete copy of the replicated log, which this node lacks
-  bool is_later = false;    ///< than this agent's copy, even if it has fewer records
-  std::uint64_t epoch = 0;  ///< of its last record; 0: not known
+  std::uint64_t last = 0;
+  bool is_better = false;  ///< than this agent's copy
+  bool has_log = false;    ///< a complete copy of the replicated log, which this agent lacks
 };
-
-/// The copies that the other agents kept.
-std::vector<kept_copy> other_copies(const chain_options& options) {
-  constexpr artillery::duration patience = std::chrono::seconds{2};
-  control::client agent{options.common.socket_path()};
-  std::vector<kept_copy> copies;
-  inquire(agent, {{"topic", artillery::node_config::copy_topic}}, "version", patience, [&](const json& line) {
-    if (field_text(line, "event") != "answer") return;
-    const std::string answer = field_text(line, "payload");
-    const std::string name = field_text(line, "name");
-    const std::size_t at = answer.find('@');
-    copies.push_back({.holder = name.empty() ? field_text(line, "origin") : name,
-                      .commit = extent_of(answer),
-                      .has_log = answer.ends_with(" complete"),
-                      .epoch = at == std::string::npos ? 0 : extent_of(answer.substr(at + 1))});
-  });
-  return copies;
-}
 
 /// Which agents hold copies of the chain's data.
 struct known_copies {
-  /// The last record; 0: no copy. After a power cut, a log may not show that its last records were committed.
-  std::uint64_t own = 0;
+  std::uint64_t own = 0;  ///< the last record; 0: no copy
   kept_copy other;
   bool lacks_log = false;  ///< the chain has a replicated log, and this node has no complete copy of it
 };
 
-/// The epoch counts first: a head that was dropped may have many records that were never committed.
+/// It asks a question that agents of all releases pass on.
 known_copies find_copies(const chain_options& options) {
-  std::vector<kept_copy> others = other_copies(options);  // first, since writes may go on
+  namespace policy = artillery::detail;
+  constexpr artillery::duration patience = std::chrono::seconds{2};
+  std::vector<json> answers;  // first, since writes may go on
+  control::client asker{options.common.socket_path()};
+  inquire(asker, {{"topic", artillery::node_config::copy_topic}}, "version", patience, [&](const json& line) {
+    if (field_text(line, "event") == "answer") answers.push_back(line);
+  });
   control::client agent{options.common.socket_path()};
   const json here = agent.request({{"op", "status"}}, options.common.timeout).head.value("replica", json::object());
   known_copies copies{here.value("last", std::uint64_t{0}), {}, here.value("state_machine", "complete") != "complete"};
-  const auto own_epoch = here.value("last_epoch", std::numeric_limits<std::uint64_t>::max());
-  const auto rank = [](const kept_copy& of) { return std::tuple{of.has_log, of.is_later ? of.epoch : 0, of.commit}; };
-  for (kept_copy& each : others) {
-    each.has_log = each.has_log && field_text(here, "state_machine") != "complete";
-    each.is_later = each.commit != 0 && each.epoch > own_epoch;
-    if (rank(each) > rank(copies.other)) copies.other = std::move(each);
+
+  // The keys are the numbers of the answers. This agent comes last.
+  const artillery::node_id own{0, answers.size()};
+  policy::peer_reports reports{{own, {.last = {here.value("last_epoch", std::uint64_t{0}), copies.own}}}};
+  if (field_text(here, "state_machine") == "complete") reports.at(own).log = policy::log_copy::complete;
+  for (std::uint64_t i = 0; i < answers.size(); ++i) {
+    policy::read_copy_answer(field_text(answers[i], "payload"), reports.at(own).last.epoch, reports[{0, i}]);
+    if (!here.contains("last_epoch")) reports.at({0, i}).last.epoch = 0;
   }
+  artillery::node_id best = policy::best_copy(own, reports);
+  copies.other.is_better = best != own;
+  copies.other.has_log = reports.at(best).has_log() && !reports.at(own).has_log();
+  if (best == own) reports.at(own) = {.log = policy::log_copy::complete};  // to name the best of the others
+  best = policy::best_copy(own, reports);
+  if (best == own) return copies;
+  const std::string name = field_text(answers[best.low], "name");
+  copies.other.holder = name.empty() ? field_text(answers[best.low], "origin") : name;
+  copies.other.last = reports.at(best).commit;
   return copies;
 }
 
-void refuse_if_more_complete(const kept_copy& other, std::uint64_t own) {
+void refuse_if_more_complete(const kept_copy& other) {
   if (other.has_log) {
     throw failure{exit_code::failed, "nothing was done, because " + output::printable(other.holder) +
                                          " has a complete copy of the replicated log, and this agent has none: "
                                          "continue the chain at that node, or stop it first"};
   }
-  if (other.commit <= own && !other.is_later) return;
+  if (!other.is_better) return;
   throw failure{exit_code::failed,
                 "nothing was done, because " + output::printable(other.holder) +
                     " has a more complete copy: run this command at that agent (--name), or stop it first"};
@@ -224,9 +216,9 @@ void refuse_if_more_complete(const kept_copy& other, std::uint64_t own) {
 std::string text_of(const known_copies& copies) {
   std::string text = copies.own == 0 ? "This agent holds no data."
                                      : "This agent holds a copy up to record " + std::to_string(copies.own) + ".";
-  if (copies.other.commit > 0)
-    text += " " + copies.other.holder + " holds a copy up to record " + std::to_string(copies.other.commit) + ".";
-  if (copies.other.commit == 0 && copies.own == 0) text += " No other agent that answered holds data.";
+  if (copies.other.last > 0)
+    text += " " + copies.other.holder + " holds a copy up to record " + std::to_string(copies.other.last) + ".";
+  if (copies.other.last == 0 && copies.own == 0) text += " No other agent that answered holds data.";
   if (copies.lacks_log)
     text +=
         " The chain has a replicated log. Its older entries are lost, unless you continue at a node whose state "
@@ -237,7 +229,7 @@ std::string text_of(const known_copies& copies) {
 exit_code force(const chain_options& options) {
   const known_copies copies = find_copies(options);
   output::print_to_error(force_warning + ('\n' + text_of(copies)) + '\n');
-  refuse_if_more_complete(copies.other, copies.own);
+  refuse_if_more_complete(copies.other);
   if (!options.confirmed) {
     output::print_to_error("\nNothing was done. Add --yes to do it.\n");
     return exit_code::not_confirmed;
@@ -309,14 +301,14 @@ known_copies copies_in_survey(const json& surveyed, std::size_t index) {
             " may have a more complete copy: it does not answer, still reads its disk, or runs an older release. "
             "Try again, run this command at that agent (--name), or stop it first"};
   }
-  copies.other = {.holder = holder, .commit = fuller.at("last").get<std::uint64_t>(), .is_later = true};
+  copies.other = {.holder = holder, .last = fuller.at("last").get<std::uint64_t>(), .is_better = true};
   return copies;
 }
 
 /// Shows the copies, and refuses if another one is more complete. Returns whether the user has confirmed the restart.
 bool confirm_restart(const chain_options& options, const char* warning, const known_copies& copies) {
   output::print_to_error(warning + ('\n' + text_of(copies)) + '\n');
-  refuse_if_more_complete(copies.other, copies.own);
+  refuse_if_more_complete(copies.other);
   if (!options.confirmed) output::print_to_error("\nNothing was done. Add --yes to do it.\n");
   return options.confirmed;
 }

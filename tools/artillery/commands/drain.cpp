@@ -61,9 +61,10 @@ drain_progress progress_in_only_chain(drain_progress found, const json& status, 
   return found;
 }
 
-drain_progress ask_progress(control::client& agent, const std::string& id) {
+/// `name`: as the user has given it, if at all.
+drain_progress ask_progress(control::client& agent, const std::string& id, const std::string& name) {
   const json status = agent.request({{"op", "status"}}, drain_request_timeout).head;
-  drain_progress found{id.substr(0, 8)};
+  drain_progress found{output::printable(name.empty() ? field_text(status, "name") : name)};
   found.votes = root_lists(status, "voters", id);
   found.holds_root = root_lists(status, "replicas", id);
   if (!status.contains("chains")) return progress_in_only_chain(std::move(found), status, id);
@@ -96,9 +97,10 @@ std::string holding_text(const drain_progress& now) {
   return now.name + " still holds " + std::to_string(now.replicas) + (now.replicas == 1 ? " replica" : " replicas");
 }
 
-drain_progress wait_until_empty(control::client& agent, const std::string& id, artillery::time_point deadline) {
+drain_progress wait_until_empty(control::client& agent, const std::string& id, const std::string& name,
+                                artillery::time_point deadline) {
   for (progress_line line;; agent.wait_for_news(deadline)) {
-    drain_progress now = ask_progress(agent, id);
+    drain_progress now = ask_progress(agent, id, name);
     if (!now.is_draining) throw failure{exit_code::failed, "another command has undone the drain of " + now.name};
     if (now.is_finished()) return now;
     if (artillery::clock::now() >= deadline) {
@@ -131,8 +133,9 @@ exit_code run_drain(const drain_command_options& options) {
   json request{{"op", "drain"}, {"undo", options.undoes}};
   if (!options.node.empty()) request["node"] = options.node;
   const std::string id = field_text(agent.request(std::move(request), patience).head, "id");
-  const drain_progress now =
-      options.undoes || options.does_not_wait ? ask_progress(agent, id) : wait_until_empty(agent, id, deadline);
+  const drain_progress now = options.undoes || options.does_not_wait
+                                 ? ask_progress(agent, id, options.node)
+                                 : wait_until_empty(agent, id, options.node, deadline);
   output::print(options.common.format,
                 {{"id", id}, {"draining", now.is_draining}, {"replicas", now.replicas}, {"votes", now.votes}},
                 outcome_text(now));
