@@ -105,20 +105,23 @@ std::optional<call_result> operator_calls::drain(call_id call, open_call& open, 
     return call_result{call, errc::unknown_member,
                        "the node " + hosts.name_of(node) + " hosts no replicas of this cluster"};
   if (row->second.is_draining == drains) return call_result{call};
-  const auto remaining = std::ranges::count_if(hosts.all(), [&](const auto& each) {
-    const auto known = table.nodes.find(each.first);  // a node that has just started has no row yet
-    if (table.cluster.is_alone) return false;
-    return each.first != node && each.second.is_present && (known == table.nodes.end() || !known->second.is_draining);
-  });
-  const std::size_t needed = nodes_needed(table.cluster.count, table.cluster.copies);
-  if (drains && hosts.is_present(node) && std::cmp_less(remaining, needed)) {
+  const std::size_t needed =
+      drains && hosts.is_present(node) ? nodes_needed(table.cluster.count, table.cluster.copies) : 0;
+  std::size_t remaining = 0;
+  table_update update;
+  for (const auto& [id, each] : hosts.all()) {
+    // A node that has just started has no row yet.
+    const node_row other = table.nodes.contains(id) ? table.nodes.at(id) : node_row{};
+    if (id == node || !each.is_present || other.is_draining || table.cluster.is_alone) continue;
+    if (++remaining <= needed) update.require_node(id, other);  // another drain may rely on this node
+  }
+  if (remaining < needed) {
     return call_result{call, errc::last_copy,
                        "too few nodes: all copies need " + std::to_string(needed) + ", and only " +
                            std::to_string(remaining) +
                            " others are present and not drained. Start more nodes first, or lower the number of copies "
                            "with `artillery resize N`"};
   }
-  table_update update;
   node_row next = row->second;
   next.is_draining = drains;
   update.put_node(node, next);

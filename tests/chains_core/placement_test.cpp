@@ -7,6 +7,7 @@
 #include "artillery/node/types.hpp"
 #include "catch.hpp"
 #include "chains/diagnosis.hpp"
+#include "chains/operator_calls.hpp"
 #include "chains/pending_changes.hpp"
 #include "chains/placement/fitness_watch.hpp"
 #include "chains/placement/move_watch.hpp"
@@ -253,6 +254,56 @@ TEST_CASE("a node that returns in time keeps its replicas", "[chains][placement]
   require_rest(fleet);
   CHECK(fleet.moves() == 0);
   CHECK(advice_of(fleet).empty());
+}
+
+TEST_CASE("a node that has lost its directory is replaced at once by its namesake", "[chains][placement]") {
+  ideal_fleet fleet{2, 3};
+  const node_id former = add_nodes(fleet, 3).front();
+  require_rest(fleet);
+  const node_id next = fleet.reimage(former);
+  for (int tick = 0; tick < 10; ++tick) fleet.tick();
+  CHECK(fleet.replicas_at(next) == 2);
+}
+
+TEST_CASE("a chain that lacks replicas_min waits for an absent node only briefly", "[chains][placement]") {
+  ideal_fleet fleet{1, 3};
+  const node_id away = add_nodes(fleet, 3).front();
+  require_rest(fleet);
+  const auto is_replaced = [&fleet](artillery::time_point overdue_before) {
+    return artillery::chains::placement{fleet.rows(), fleet.hosts(), artillery::time_point::min(), overdue_before}
+        .next_move()
+        .has_value();
+  };
+  fleet.add();
+  fleet.set_present(away, false);
+  for (int tick = 0; tick < 3; ++tick) fleet.tick();
+  CHECK_FALSE(is_replaced(fleet.now()));
+  fleet.change_row(away, [](artillery::chains::node_row& row) { row.replicas_min = 3; });
+  CHECK(is_replaced(fleet.now()));
+  CHECK_FALSE(is_replaced(fleet.now() - artillery::chains::unfit_patience));
+}
+
+TEST_CASE("of two simultaneous drains that leave too few nodes, only one is stored", "[chains][placement]") {
+  ideal_fleet fleet{2, 3};
+  const std::vector<node_id> all = add_nodes(fleet, 4);
+  require_rest(fleet);
+  const artillery::chains::facts now{fleet.now()};
+  artillery::chains::output out;
+  artillery::chains::request_id next_request = 1;
+  artillery::chains::step at{fleet.settings(), now, out, next_request};
+  artillery::chains::operator_calls calls;
+  artillery::chains::table_copy copy;
+  for (const std::size_t each : {0U, 1U})
+    calls.begin(each + 1, {artillery::chains::operator_calls::kind::drain, artillery::time_point::max(), all[each]});
+  calls.update(copy, fleet.hosts(), {}, at);
+  copy.flush(artillery::chains::table_copy::interest::bystander, at);
+  const artillery::chains::request_id read = std::get<artillery::chains::action::read_table>(out.actions.at(0)).request;
+  REQUIRE(copy.on_read(read, fleet.table().read({}), &fleet.rows(), at));
+  out = {};
+  calls.update(copy, fleet.hosts(), {}, at);
+  artillery::sim::ideal_table table = fleet.table();
+  CHECK(table.write(std::get<artillery::chains::action::write_table>(out.actions.at(0)).what));
+  CHECK_FALSE(table.write(std::get<artillery::chains::action::write_table>(out.actions.at(1)).what));
 }
 
 TEST_CASE("repairs go on while a third of the nodes is absent", "[chains][placement]") {

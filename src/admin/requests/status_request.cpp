@@ -23,10 +23,13 @@ namespace {
 using nlohmann::json;
 
 /// A survey of the chains asks which replicas serve, so it may find an outage before any node has noticed it.
+/// If this node is not ready, it knows the cause of a silent table better.
 health_report with_outages(health_report known, const health_report& surveyed) {
+  const bool is_ready = known.is_ready();
   for (const finding& each : surveyed.findings) {
     const auto is_same = [&each](const finding& one) { return one.code == each.code && one.chain == each.chain; };
-    if (each.stops_calls() && std::ranges::none_of(known.findings, is_same)) known.findings.push_back(each);
+    if (each.stops_calls() && (each.chain || is_ready) && std::ranges::none_of(known.findings, is_same))
+      known.findings.push_back(each);
   }
   return known;
 }

@@ -66,6 +66,7 @@ void host_list::update(const std::vector<membership::member>& members, std::size
     if (chains != count) continue;
     host& known = next[each.id];
     known.name = each.name;
+    known.member_at = each.at;
     known.zone = find_tag(each, zone_tag).value_or("");
     known.tag.port = take_number<std::uint16_t>(text);
     known.tag.cluster = take_number<std::uint64_t>(text);
@@ -109,6 +110,14 @@ const host_list::host* host_list::find(const node_id& id) const noexcept {
 bool host_list::is_present(const node_id& id) const noexcept {
   const host* const known = find(id);
   return known != nullptr && known->is_present;
+}
+
+bool host_list::is_reimaged(const node_id& id) const noexcept {
+  const host* const former = find(id);
+  return former != nullptr && !former->runs && std::ranges::any_of(hosts_, [former](const auto& each) {
+           return each.second.is_present && each.second.member_at == former->member_at &&
+                  each.second.name == former->name;
+         });
 }
 
 time_point host_list::absent_since(const node_id& id) const noexcept {

@@ -52,6 +52,7 @@ public:
     bool runs = false;         ///< with a port for replicas, even if it is not offered
     time_point worsened_at{};  ///< when `tag.fitness` last became worse
     bool is_older = false;     ///< it runs 0.3
+    endpoint member_at{};
   };
 
   void update(const std::vector<membership::member>& members, std::size_t count, time_point now);
@@ -61,6 +62,8 @@ public:
   [[nodiscard]] const host* find(const node_id& id) const noexcept;
   /// Whether it runs, has a port for replicas, and does not leave.
   [[nodiscard]] bool is_present(const node_id& id) const noexcept;
+  /// Whether a present node has the name and the address of this absent one, which has thus lost its directory.
+  [[nodiscard]] bool is_reimaged(const node_id& id) const noexcept;
   /// An unknown node counts as absent since this node has run.
   [[nodiscard]] time_point absent_since(const node_id& id) const noexcept;
   /// When a node last came or went.

@@ -335,13 +335,14 @@ bool placement::must_go(const node_id& node, std::size_t chain) const {
   const auto is_drained = [&](const node_id& each) { return is_present(each) && nodes_.at(each).is_draining; };
   const auto present = std::ranges::count_if(load.nodes, is_present);
   // With many nodes absent, the others may be about to start. With two copies, each restart leaves only one.
-  const bool has_waited = !is_frozen() || (load.nodes.size() > 2 && hosts_.absent_since(node) <= unfit_before_);
-  // A node that leaves waits for its successor if the writes would stop without it.
+  const bool is_overdue = hosts_.absent_since(node) <= unfit_before_;
+  const bool has_waited = !is_frozen() || (load.nodes.size() > 2 && is_overdue);
+  // A node that leaves waits for its successor in this case.
   const node_row* const row = nodes_.at(node).row;
-  const bool is_awaited = runs(node) && row != nullptr && std::cmp_less(present, row->replicas_min);
+  const bool stops_writes = row != nullptr && std::cmp_less(present, row->replicas_min) && (runs(node) || is_overdue);
   const bool cannot_wait =
-      present == 0 || (present == 1 && has_waited) || is_awaited || std::ranges::any_of(load.nodes, is_drained);
-  return has_copy && (hosts_.absent_since(node) <= lost_before_ || cannot_wait);
+      present == 0 || (present == 1 && has_waited) || stops_writes || std::ranges::any_of(load.nodes, is_drained);
+  return has_copy && (hosts_.absent_since(node) <= lost_before_ || cannot_wait || hosts_.is_reimaged(node));
 }
 
 std::optional<planned_move> placement::spread_over_zones() const {

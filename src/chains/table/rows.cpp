@@ -266,6 +266,10 @@ void table_update::put_node(const node_id& node, const node_row& row) {
       }));
 }
 
+void table_update::require_node(const node_id& node, const node_row& row) {
+  write_.conditions.push_back({std::string{node_prefix} + to_string(node), row.version});
+}
+
 void table_update::erase_node(const node_id& node, const node_row& row) {
   change(std::string{node_prefix} + to_string(node), row.version, std::nullopt);
   write_.changes.push_back({stamp_key(node), std::nullopt});

@@ -136,6 +136,8 @@ public:
   void replace_wanted(std::size_t chain, const wanted_row& before, const std::vector<node_id>& next);
   void put_node(const node_id& node, const node_row& row);
   void erase_node(const node_id& node, const node_row& row);
+  /// Makes the write fail if this row has changed.
+  void require_node(const node_id& node, const node_row& row);
 
   [[nodiscard]] bool empty() const noexcept { return write_.changes.empty(); }
   [[nodiscard]] bool erases_nodes() const noexcept { return erases_nodes_; }

@@ -30,6 +30,14 @@ node_id ideal_fleet::add(const std::string& zone) {
   return added.id;
 }
 
+node_id ideal_fleet::reimage(const node_id& node) {
+  const node_id next = add();
+  members_.back().name = members_.at(node.low - 1).name;
+  members_.back().at = members_.at(node.low - 1).at;
+  set_present(node, false);
+  return next;
+}
+
 void ideal_fleet::set_present(const node_id& node, bool is_present) {
   members_.at(node.low - 1).state = is_present ? membership::member_state::alive : membership::member_state::failed;
   has_new_members_ = true;

@@ -26,6 +26,8 @@ public:
 
   /// Returns the id of the new node.
   node_id add(const std::string& zone = {});
+  /// Replaces a node by an empty one with the same name and address.
+  node_id reimage(const node_id& node);
   void set_present(const node_id& node, bool is_present);
   /// The fleet is not at rest until the planner has had time to react.
   void set_fitness(const node_id& node, chains::host_fitness fitness);
