@@ -33,9 +33,14 @@ peer_reports reports_of_own_chain(peer_reports reports, const node_step& step) {
   return reports;
 }
 
-recovery_report compare_copies(const peer_reports& reports, const node_step& step) {
+recovery_report compare_copies(recovery_kind kind, peer_reports reports, const node_step& step) {
+  // A node without objects cannot force a chain, even if its state machine is complete.
+  std::erase_if(reports, [&](const auto& each) {
+    return kind == recovery_kind::force && each.second.last.seq == 0 && !step.lives.is_own(each.first);
+  });
   const peer_report& own = reports.at(step.settings.id);
   recovery_report report;
+  report.kind = kind;
   report.copies = own.last.seq == 0 ? "This node holds no data."
                                     : "This node holds a copy up to record " + std::to_string(own.last.seq) + '.';
   bool has_other = false;
@@ -193,8 +198,8 @@ std::optional<call_result> recover_procedure::advance(recovery& one, node_step& 
     return result_of_recovery(only_restarts ? errc::chain_in_use : errc::already_running, {});
   }
   const peer_reports reports = reports_of_own_chain(*all, step);
-  recovery_report report = compare_copies(reports, step);
-  report.kind = only_restarts ? recovery_kind::restart : needed_step(reports, step, parts);
+  recovery_report report =
+      compare_copies(only_restarts ? recovery_kind::restart : needed_step(reports, step, parts), reports, step);
   if (!only_restarts && !parts.has_chain) return result_of_recovery(errc::not_serving, std::move(report));
   if (report.kind == recovery_kind::none) return result_of_recovery(errc::has_quorum, std::move(report));
   // While a replica serves, the restart is refused for that reason.

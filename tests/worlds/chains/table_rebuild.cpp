@@ -82,7 +82,9 @@ bool table_rebuild::lose_root() {
 }
 
 bool table_rebuild::is_advised() const {
-  const auto advises = [](const finding& each) { return each.text().find("`artillery recover`") != std::string::npos; };
+  const auto advises = [](const finding& each) {
+    return each.code != finding_code::chain_unavailable && each.text().find("`artillery recover`") != std::string::npos;
+  };
   return std::ranges::any_of(
       running_hosts(), [&](const machine* at) { return std::ranges::any_of(at->process->health().findings, advises); });
 }
