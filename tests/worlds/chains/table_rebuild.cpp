@@ -5,6 +5,7 @@
 #include <set>
 
 #include "node/root_tags.hpp"
+#include "worlds/nodes/node_operator.hpp"
 #include "worlds/nodes/node_process.hpp"
 
 namespace artillery::sim {
@@ -120,6 +121,7 @@ void table_rebuild::interrupt_attempt() {
 void table_rebuild::follow_advice() {
   constexpr int attempts_max = 8;
   for (int attempt = 0; attempt < attempts_max && !is_finished() && is_advised(); ++attempt) {
+    node_operator{site_.world, site_.cluster}.discard_unused_backups();
     const std::vector<machine*> all = running_hosts();
     machine& at = attempt == 0 ? any_host() : *all[static_cast<std::size_t>(attempt) % all.size()];
     // A restart opens failed replicas again.

@@ -123,6 +123,12 @@ bool node_operator::follow_advice(bool are_all_up) {
   return true;
 }
 
+bool node_operator::discard_unused_backups() {
+  const std::vector<machine*> unused = saying("was restored from a backup to bootstrap a new chain");
+  if (!unused.empty()) empty_directories(unused);
+  return !unused.empty();
+}
+
 /// The other half of the runs keep the released commands under test.
 bool node_operator::uses_recover() const {
   return world_.seed_for("verbs") % 2 == 0;
