@@ -113,6 +113,8 @@ TEST_CASE("the best copy has a complete log, and then the latest committed recor
   CHECK(best_copy(id('a'), all.reports) == id('c'));
   all.of('b').log = log_copy::complete;
   CHECK(best_copy(id('a'), all.reports) == id('b'));
+  CHECK(best_copy(id('b'), all.reports) == id('b'));
+  CHECK(best_copy(id('c'), all.reports) == id('b'));
 }
 
 TEST_CASE("a report survives its encoding, and a cut one is refused or read as that of 0.4", "[node][life]") {

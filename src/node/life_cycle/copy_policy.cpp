@@ -139,7 +139,7 @@ node_id best_copy(const node_id& own, const peer_reports& reports) {
   for (const auto& [who, other] : reports) {
     // After a power cut, a log may not show that its last records were committed. So all records count for `own`.
     const bool has_more = other.commit != 0 && is_fuller({other.last.epoch, other.commit}, here.last);
-    const bool is_better = has_more || (other.has_log() && !here.has_log());
+    const bool is_better = other.has_log() == here.has_log() ? has_more : other.has_log();
     if (is_better && (best == own || rank(other) > rank(reports.at(best)))) best = who;
   }
   return best;

@@ -54,8 +54,8 @@ struct release_verdict {
 
 /// The epoch counts first: a head that was dropped may have many records that were never committed.
 [[nodiscard]] bool is_fuller(const replication::version& one, const replication::version& other) noexcept;
-/// Returns the node with the best copy from which to continue a lost chain. `own` wins unless another node has a
-/// committed record or a complete log that it lacks.
+/// Returns the node with the best copy from which to continue a lost chain. A complete log counts first, so two nodes
+/// never refer to each other. Then `own` wins, unless another node has a committed record that it lacks.
 [[nodiscard]] node_id best_copy(const node_id& own, const peer_reports& reports);
 
 /// Whether the node shows that it holds nothing of the chain with this view, whose replicas are gone. One that has just

@@ -164,7 +164,7 @@ void resize_procedure::wait(open_call& one, node_step& step) {
   if (one.next.serial != 0 && step.size() != one.next.replicas)
     return end(one, errc::outcome_unknown, "the chain began again before it had shrunk: retry", step);
   for (const node_id& each : one.asked.how.keep) {
-    if (lists_node(step.newest_view().voters, each) && !lists_node(step.newest_view().replicas, each))
+    if (!lists_node(step.newest_view().replicas, each))
       return end(one, errc::outcome_unknown, step.lives.name_of(each) + " must stay, but has lost its replica: retry",
                  step);
   }
