@@ -199,8 +199,7 @@ std::string advise_restart(const status& known, const host_list& hosts) {
   return "Start the nodes that held the data, and wait for them. Only if it is lost for good, run " +
          (drains.empty() ? "" : drains + ", and then ") +
          "`artillery recover` at the node with the most complete copy; other nodes refuse. Without a copy, a chain "
-         "begins empty. If a "
-         "backup is newer than all copies, do not recover, but run " +
+         "begins empty. If a backup is newer than all copies, do not recover, but run " +
          restores;
 }
 

@@ -1,7 +1,8 @@
 #include "node/voter_roll.hpp"
-#include "node/chain_tags.hpp"
 
 #include <algorithm>
+
+#include "node/chain_tags.hpp"
 
 namespace artillery::detail {
 

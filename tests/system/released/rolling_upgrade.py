@@ -285,7 +285,7 @@ def killed_half_way(cluster):
         agent.start_as(cluster.new)
     for agent in cluster.agents:
         wait_until(f"{agent.name} names the copies", lambda: "with an older copy" in agent.status()["chain"]["remark"])
-        check_text(agent.status()["chain"]["remark"], "data is lost", "artillery chain restart")
+        check_text(agent.status()["chain"]["remark"], "data is lost", "artillery recover")
     best = max(cluster.agents, key=lambda agent: agent.status()["replica"]["commit"])
     # Right after their start, the agents answered under the names on their disks. That counts for a few seconds.
     wait_until("the chain can be restarted", lambda: "a replica of the chain answers, so" not in best.printed(
