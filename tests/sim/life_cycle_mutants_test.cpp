@@ -24,7 +24,7 @@ constexpr episodes many_chains{run_chains_seed, life_episodes_of_many_chains};
 
 /// Runs seeds of the episode until one fails with the mistake. That seed must pass without it.
 template <class Mutation>
-void check_found(const episodes& world, life_episode episode, Mutation mistake, const std::string& invariant) {
+void check_found(const episodes& world, life_episode episode, Mutation mistake, const std::string& symptom) {
   constexpr int seeds_max = 20;
   std::uint64_t seed = (2'000'000 / world.kinds + 1) * world.kinds + static_cast<std::uint64_t>(episode);
   run_result mutated;
@@ -36,18 +36,18 @@ void check_found(const episodes& world, life_episode episode, Mutation mistake, 
   INFO("seed " << seed);
   REQUIRE_FALSE(mutated.violations.empty());
   INFO(mutated.violations.front());
-  CHECK_THAT(mutated.violations.front(), Catch::Contains(invariant));
+  CHECK_THAT(mutated.violations.front(), Catch::Contains(symptom));
   CHECK(world.run(seed, {}).violations.empty());
 }
 
 TEST_CASE("N1: no node serves a superseded chain", "[life][mutants]") {
-  check_found(one_chain, life_episode::recovery, node_mutation::serves_when_superseded, "N");
-  check_found(one_chain, life_episode::recovery, node_mutation::forces_before_lineage, "N");
+  check_found(one_chain, life_episode::recovery, node_mutation::serves_when_superseded, "two chains");
+  check_found(one_chain, life_episode::recovery, node_mutation::forces_before_lineage, "two chains");
   check_found(one_chain, life_episode::reimaging, node_mutation::lone_node_ignores_chain, "N1");
 }
 
 TEST_CASE("N2: all nodes compute the same size", "[life][mutants]") {
-  check_found(one_chain, life_episode::replacement, node_mutation::sizes_by_own_expect, "N");
+  check_found(one_chain, life_episode::replacement, node_mutation::sizes_by_own_expect, "does not leave");
 }
 
 TEST_CASE("N3: votes follow replicas", "[life][mutants]") {
@@ -56,7 +56,7 @@ TEST_CASE("N3: votes follow replicas", "[life][mutants]") {
 
 TEST_CASE("N4: a leave keeps the data, the majority and the accepted writes", "[life][mutants]") {
   check_found(one_chain, life_episode::scale_in, node_mutation::leaves_with_last_copy, "N4");
-  check_found(one_chain, life_episode::scale_in, node_mutation::leaves_with_majority, "N");
+  check_found(one_chain, life_episode::scale_in, node_mutation::leaves_with_majority, "N4");
   check_found(one_chain, life_episode::leaving_leader, node_mutation::leaves_as_leader, "N4");
   check_found(many_chains, life_episode::scale_in, chains::chains_mutation::leaves_last_copy, "N4");
 }
