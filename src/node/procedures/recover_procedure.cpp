@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/deadline.hpp"
+#include "node/chain_tags.hpp"
 #include "node/life_cycle/copy_policy.hpp"
 
 namespace artillery::detail {
@@ -23,12 +24,20 @@ constexpr duration root_restart_timeout = std::chrono::seconds{10};
 constexpr std::string_view stays_stopped =
     " A node with a replicated log or without a disk cannot do that: start it with an empty directory.";
 
-/// Leaves out the nodes of other chains, such as that of an earlier recovery.
+bool has_restored_backup(const node_id& who, const node_step& step) {
+  const auto found = std::ranges::find(step.facts.members, who, &membership::member::id);
+  if (found == step.facts.members.end()) return false;
+  const auto tag = parse_replica_tag(tag_of(*found, node_config::replica_tag));
+  return tag && tag->restored != 0;
+}
+
+/// Leaves out the nodes of other chains, such as that of an earlier recovery, or the one that a backup is to begin.
 peer_reports reports_of_own_chain(peer_reports reports, const node_step& step) {
   std::erase_if(reports, [&](const auto& each) {
     const bool is_current = each.second.runs == peer_report::release::current;
     const std::uint64_t genesis = is_current ? each.second.lineage.genesis : each.second.known.genesis;
-    return genesis != 0 && step.lineage.genesis != 0 && genesis != step.lineage.genesis;
+    if (genesis == 0) return !step.lives.is_own(each.first) && has_restored_backup(each.first, step);
+    return step.lineage.genesis != 0 && genesis != step.lineage.genesis;
   });
   return reports;
 }
