@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "artillery/error.hpp"
+#include "artillery/replication/slots.hpp"
 #include "chains/mutant.hpp"
 #include "chains/pending_changes.hpp"
 #include "node/diagnosis/status_texts.hpp"
