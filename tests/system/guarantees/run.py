@@ -114,7 +114,8 @@ def main():
     with ThreadPoolExecutor(given.jobs) as pool:
         runs = [(*cell, number) for number in range(given.repeat) for cell in cells]
         verdicts = list(pool.map(lambda each: run_cell(given, *each), runs))
-    print_table({cell: "FAILED" if "FAILED" in verdicts[i::len(cells)] else verdicts[i] for i, cell in enumerate(cells)})
+    print_table({cell: "FAILED" if "FAILED" in verdicts[i::len(cells)] else verdicts[i]
+                 for i, cell in enumerate(cells)})
     print(f"{verdicts.count('ok')} passed, {verdicts.count('FAILED')} failed, {verdicts.count('-')} without meaning, "
           f"in {time.monotonic() - began:.0f} s. Logs: {given.logs}")
     return int("FAILED" in verdicts)
