@@ -47,7 +47,7 @@ TEST_CASE("N1: no node serves a superseded chain", "[life][mutants]") {
 }
 
 TEST_CASE("N2: all nodes compute the same size", "[life][mutants]") {
-  check_found(one_chain, life_episode::replacement, node_mutation::sizes_by_own_expect, "does not leave");
+  check_found(one_chain, life_episode::replacement, node_mutation::sizes_by_own_expect, "N2");
 }
 
 TEST_CASE("N3: votes follow replicas", "[life][mutants]") {
@@ -59,6 +59,13 @@ TEST_CASE("N4: a leave keeps the data, the majority and the accepted writes", "[
   check_found(one_chain, life_episode::scale_in, node_mutation::leaves_with_majority, "N4");
   check_found(one_chain, life_episode::leaving_leader, node_mutation::leaves_as_leader, "N4");
   check_found(many_chains, life_episode::scale_in, chains::chains_mutation::leaves_last_copy, "N4");
+}
+
+TEST_CASE("N4: with a slow external table, no tail waits for the lease of a node that has left", "[life]") {
+  const std::uint64_t seed = GENERATE(2'000'016U, 2'000'088U, 2'000'160U);
+  REQUIRE(chains_swarm_of(seed, {}).life == life_episode::replacement);
+  REQUIRE_FALSE(chains_swarm_of(seed, {}).nodes.front().chains.has_root);
+  CHECK(run_chains_seed(seed, {}).violations == std::vector<std::string>{});
 }
 
 TEST_CASE("N5: a chain with too few copies admits any usable node", "[life][mutants]") {

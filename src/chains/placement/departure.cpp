@@ -17,7 +17,7 @@ namespace {
 /// Without a table, no replica can withdraw. The others then drop it when it is gone.
 constexpr duration withdrawal_time_max = std::chrono::seconds{2};
 constexpr duration departure_interval = std::chrono::milliseconds{50};
-/// Time for a replica that was dropped to notify its tail, which then need not wait for its lease.
+/// Time to learn of a view that was proposed before the tail received the notice, and to notify its tail, too.
 constexpr duration departure_notice_time = std::chrono::milliseconds{200};
 
 /// The tags and the table show what `may_release` needs, so no node is asked.
@@ -39,6 +39,14 @@ detail::peer_reports reports_on(std::size_t chain, const replication::view& view
   return reports;
 }
 
+/// Whether an exit could make the tail wait for a lease of this node, which is no replica of the view. A learner may be
+/// promoted at any moment. A former replica ends the wait with the handshake in which it compares its data.
+bool may_hold_up_tail(const replication::replica_status& here, const host_list& hosts) {
+  if (here.view.replicas.empty() || !hosts.is_present(here.view.replicas.back().id.node)) return false;
+  const bool was_reader = std::ranges::count(here.view.readers, here.self.node, &replication::replica_id::node) != 0;
+  return here.role == replication::role::learner || (was_reader && !here.is_redundant);
+}
+
 }  // namespace
 
 void departure::begin(call_id call, const leave_options& how, time_point now) {
@@ -52,11 +60,14 @@ void departure::update(const table_rows& table, const host_list& hosts, bool has
   if (!since_) return;
   // Only the last copy is worth an endless wait.
   const bool is_overdue = at.now() >= std::min(until_, *since_ + leave_options::default_timeout);
-  released_.clear();
+  const std::set<std::size_t> were_released = std::exchange(released_, {});
   std::string needed;
   for (const auto& [chain, own] : at.facts.replicas) {
     const replication::replica_status& here = own.status;
-    if (here.role == replication::role::none || here.role == replication::role::learner) continue;
+    if (here.role == replication::role::none || here.role == replication::role::learner) {
+      if (own.failure.empty() && may_hold_up_tail(here, hosts)) notifies_until_ = at.now() + departure_notice_time;
+      continue;
+    }
     detail::peer_reports reports = reports_on(chain, here.view, table, hosts);
     reports.try_emplace(at.settings.id);
     const auto verdict = detail::may_release({at.settings.id, at.settings.replicas_min}, here.view, reports);
@@ -68,6 +79,10 @@ void departure::update(const table_rows& table, const host_list& hosts, bool has
       needed += (needed.empty() ? "" : ", ") + std::to_string(chain);
     } else if (!is_last_copy) {
       released_.insert(chain);
+      if (verdict.is_worth_waiting() && !were_released.contains(chain))
+        at.log(log_level::warning, "this node leaves chain " + std::to_string(chain) +
+                                       " with fewer replicas than `replicas_min`, so its writes stop. Start this "
+                                       "node again, or wait for another one to join");
     }
   }
   if (calls_.empty()) return;

@@ -15,6 +15,7 @@ tail_state tail_role::state(const placement& place) const noexcept {
 
 bool tail_role::begin_epoch(const view_transition& from, authority_client& authority, const replica_step& step) {
   promoting_.reset();
+  carry_ended_readers(step.place.view());
   if (!step.place.is_tail()) {
     opening_.end();
     return false;
@@ -29,9 +30,19 @@ bool tail_role::begin_epoch(const view_transition& from, authority_client& autho
   ++step.counters.gates_waited;
   awaited_ = step.place.view().readers;
   std::erase_if(awaited_, [&](const replica_id& reader) { return is_replica(step.place.view(), reader); });
+  for (const ended_reader& each : ended_) std::erase(awaited_, each.id);
+  if (awaited_.empty()) return confirm_gate(step);
   if (mutant(mutation::early_before_adoption) && authority.is_asking_quiet()) return false;
   authority.ask_quiet(step.place.view().epoch, step.place.chosen_in(), awaited_, step);
   return false;
+}
+
+/// Only a replica of a view gets a lease in it. A view that was skipped here may have listed the name again.
+void tail_role::carry_ended_readers(const view& next) {
+  std::erase_if(ended_, [&](const ended_reader& each) {
+    return each.epoch < next.epoch - 1 || is_replica(next, each.id) || std::ranges::count(next.readers, each.id) == 0;
+  });
+  for (ended_reader& each : ended_) each.epoch = std::max(each.epoch, next.epoch);
 }
 
 void tail_role::ask_quiet(authority_client& authority, const replica_step& step) const {
@@ -47,11 +58,18 @@ bool tail_role::on_quieted(const authority_quieted& answer, authority_client& au
 }
 
 bool tail_role::note_former_name(const hello& peer, const replica_step& step) {
-  if (!step.place.is_tail() || awaited_.empty() || peer.former == 0 || peer.epoch < step.place.view().epoch)
-    return false;
-  std::erase(awaited_, replica_id{peer.from.node, peer.former});
+  const view& now = step.place.view();
+  if (peer.former == 0 || peer.epoch < now.epoch) return false;
+  const replica_id former{peer.from.node, peer.former};
+  std::erase_if(ended_, [&](const ended_reader& each) { return each.id == former; });
+  if (std::ranges::count(now.readers, former) != 0 || is_learner(now, former)) ended_.push_back({former, peer.epoch});
+  if (!step.place.is_tail() || awaited_.empty()) return false;
+  std::erase(awaited_, former);
   if (mutant(mutation::one_confirms_for_all)) awaited_.clear();
-  if (!awaited_.empty() || opening_.is_open()) return false;
+  return awaited_.empty() && !opening_.is_open() && confirm_gate(step);
+}
+
+bool tail_role::confirm_gate(const replica_step& step) {
   ++step.counters.gates_confirmed;
   opening_.hurry(step.now);
   return opening_.is_due(step.now);
@@ -80,7 +98,9 @@ bool tail_role::begin_promotion(const learner_feeds& feeds, const probe_rounds& 
 std::optional<view> tail_role::promotion(const learner_feeds& feeds, const placement& place) const {
   const learner_feed* const feed = promoting_ ? feeds.find(*promoting_) : nullptr;
   if (feed == nullptr || !has_caught_up(*feed, place)) return std::nullopt;
-  return with_tail(place.view(), feed->id, opening_.is_open());
+  // A tail that waits only for disks has passed its gate. The learner has not received the readers' reports.
+  const bool is_gate_confirmed = has_gate(place.view()) && awaited_.empty();
+  return with_tail(place.view(), feed->id, opening_.is_open() || is_gate_confirmed);
 }
 
 bool tail_role::has_waited_in_vain(const learner_feeds& feeds, const replica_step& step) const {
@@ -109,6 +129,7 @@ void tail_role::hash(detail::state_hash& into, time_point now, hash_scope scope)
   into.add(promote_at_, now).add(promoting_.has_value()).add(awaited_.size());
   if (promoting_) into.add(promoting_->node).add(promoting_->incarnation);
   for (const replica_id& each : awaited_) into.add(each.node).add(each.incarnation);
+  for (const ended_reader& each : ended_) into.add(each.id.node).add(each.id.incarnation).add(each.epoch);
 }
 
 bool tail_role::has_caught_up(const learner_feed& feed, const placement& place) const noexcept {

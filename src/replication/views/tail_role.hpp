@@ -38,12 +38,16 @@ public:
     return is_gated(step.place) && opening_.is_due(step.now);
   }
   void open() noexcept { opening_.open(); }
-  void resign() noexcept { opening_.end(); }
+  void resign() noexcept {
+    opening_.end();
+    ended_.clear();
+  }
   /// Asks the authority from time to time whether the excluded readers still hold leases.
   void ask_quiet(authority_client& authority, const replica_step& step) const;
   /// Returns whether the tail may open now.
   [[nodiscard]] bool on_quieted(const authority_quieted& answer, authority_client& authority, const replica_step& step);
-  /// Likewise. A replica that begins anew has adopted the view that it names, and its lease has ended.
+  /// Likewise. A replica that begins anew has adopted the view that it names, and its lease has ended. It may exit
+  /// before this replica adopts that view, so the report is kept.
   [[nodiscard]] bool note_former_name(const hello& peer, const replica_step& step);
 
   // --- R9: promotion ---
@@ -64,10 +68,20 @@ public:
   void hash(detail::state_hash& into, time_point now, hash_scope scope) const;
 
 private:
+  /// A replica that holds no lease of this epoch or an earlier one.
+  struct ended_reader {
+    replica_id id;
+    std::uint64_t epoch = 0;
+  };
+
+  void carry_ended_readers(const view& next);
+  /// No reader is awaited any more. Returns whether the tail may open now.
+  [[nodiscard]] bool confirm_gate(const replica_step& step);
   [[nodiscard]] bool has_caught_up(const learner_feed& feed, const placement& place) const noexcept;
 
   replication::opening opening_;
   std::vector<replica_id> awaited_;  // for a gate: excluded readers that may still hold a lease
+  std::vector<ended_reader> ended_;  // only readers and learners of the view in force
   std::optional<replica_id> promoting_;
   duration freeze_max_{};    // for that learner, with its disk
   time_point promote_at_{};  // the earliest time for the next freeze

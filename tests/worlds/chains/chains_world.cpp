@@ -328,13 +328,15 @@ std::optional<chains_swarm> life_chains_of(std::uint64_t seed) {
   const bool is_in_range = seed / 1'000'000 == 2;
   if (seed % 16 != 9 && !is_in_range) return std::nullopt;
   chains_swarm swarm;
-  swarm.life = static_cast<life_episode>((is_in_range ? seed : seed / 16) % life_episodes_of_many_chains);
+  const std::uint64_t number = is_in_range ? seed : seed / 16;
+  const bool has_root = number / life_episodes_of_many_chains % 3 != 0;
+  swarm.life = static_cast<life_episode>(number % life_episodes_of_many_chains);
   swarm.nodes = nodes_of(*swarm.life);
   swarm.chains.count = 3;
   swarm.chains.copies = 3;
-  swarm.chains.lease = 300ms;
+  swarm.chains.lease = has_root ? duration{300ms} : duration{3s};
   swarm.chains.replace_after = 20s;
-  for (node_config& each : swarm.nodes) each.chains = {swarm.chains.count, true, nullptr};
+  for (node_config& each : swarm.nodes) each.chains = {swarm.chains.count, has_root, nullptr};
   return swarm;
 }
 

@@ -52,7 +52,19 @@ bool life_checks::await_service(const std::string& rule, duration patience) {
 
 bool life_checks::await_rest(std::size_t size) {
   return await("N5", 40s, [&] { return missing_copies(size); }) &&
-         await("N3", 10s, [&] { return misplaced_votes(size); }) && await_service("N4", 60s);
+         await("N3", 10s, [&] { return misplaced_votes(size); }) && await_size(size) && await_service("N4", 60s);
+}
+
+bool life_checks::await_size(std::size_t size) {
+  return await("N2", 10s, [&]() -> std::string {
+    for (const machine& at : cluster_.machines()) {
+      if (at.process == nullptr) continue;
+      const bool has_external_table = chains_.size() > 1 && !at.config.chains.has_root;
+      const std::size_t known = has_external_table ? at.process->chains()->health().copies : at.process->status().size;
+      if (known != size) return at.config.name + " reports the size " + std::to_string(known);
+    }
+    return {};
+  });
 }
 
 std::string life_checks::unserved(time_point since) const {
@@ -86,8 +98,6 @@ std::string life_checks::misplaced_votes(std::size_t size) const {
     if (at.process == nullptr) continue;
     if (detail::lists_node(newest.replicas, at.directory.id) && !detail::lists_node(newest.voters, at.directory.id))
       return "the replica " + at.config.name + " has no vote";
-    if (const std::size_t known = at.process->status().size; known != size)
-      return at.config.name + " breaks N2 with the size " + std::to_string(known);
   }
   return {};
 }
@@ -117,6 +127,7 @@ void life_checks::check_keys() {
 }
 
 void life_checks::check_pauses(time_point since) {
+  if (!await_service("N4", 30s)) return;  // a write that still waits counts, too
   for (node_checks* chain : chains_) {
     for (const auto& [key, calls] : chain->calls()) {
       for (const answered_call& each : calls) {

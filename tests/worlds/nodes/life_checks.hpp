@@ -21,6 +21,8 @@ public:
   bool await_service(const std::string& rule, duration patience);
   /// N2, N3: all nodes serve and report this size, and it is the number of running replicas and of their votes.
   bool await_rest(std::size_t size);
+  /// N2: all running nodes report this size.
+  bool await_size(std::size_t size);
   /// Names a chain that lacks this number of running replicas.
   [[nodiscard]] std::string missing_copies(std::size_t size) const;
 

@@ -134,7 +134,7 @@ void life_story::replace_hosts() {
     machine& next = machines_[(i + 3) % machines_.size()];
     if (has_lower_expect) next.config.expect = 2;
     add(next);
-    if (!checks_.await_service("N4", 30s)) return;
+    if (!checks_.await_service("N4", 30s) || !checks_.await_size(3)) return;
     const time_point since = world_.now();
     retire(machines_[i]);
     checks_.check_pauses(since);
@@ -148,13 +148,16 @@ void life_story::scale_in() {
   if (!checks_.await_rest(3)) return;
   const auto& data = cluster_.checks_of_chains();
   const std::vector<machine*> leaving = replicas_of(data.empty() ? cluster_.checks() : data.front());
-  if (random_.chance(2, 3)) {
+  const bool are_successors_slow = random_.chance(2, 3);
+  if (are_successors_slow) {
     for (machine& each : machines_) {
       if (std::ranges::count(leaving, &each) == 0) each.slow_down(150ms, world_.now() + 10s);
     }
   }
+  const time_point since = world_.now();
   for (machine* each : leaving) retire(*each);
   if (checks_.await_rest(3)) checks_.check_keys();
+  if (!are_successors_slow) checks_.check_pauses(since);
 }
 
 void life_story::lose_packets() {
