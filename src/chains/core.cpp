@@ -366,8 +366,10 @@ void core::publish_tag(step& at) {
   const auto has_failed = [](const auto& each) { return !each.second.failure.empty(); };
   const bool is_broken =
       !store_problem_.empty() || (!at.facts.replicas.empty() && std::ranges::all_of(at.facts.replicas, has_failed));
-  const bool is_offered = halt_.empty() && !departure_.is_leaving() && !is_broken;
+  const bool serves = halt_.empty() && !is_broken;
+  const bool is_offered = serves && !departure_.is_leaving();
   host_tag tag{at.facts.port, guard_.cluster(), is_offered, guard_.backup(), fitness_.update(at), guard_.proof()};
+  tag.is_leaving = serves && departure_.is_leaving();
   tag.is_cut_off = is_cut_off(at.now());
   tag.needs_planner = tag.is_cut_off && at.facts.is_root_head;
   tag.is_loading = fitness_.update_loading(at) && !tag.is_cut_off;

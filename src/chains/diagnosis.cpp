@@ -14,6 +14,7 @@
 #include "chains/placement/planner.hpp"
 #include "chains/rebuild/rebuild_checks.hpp"
 #include "node/diagnosis/replica_findings.hpp"
+#include "replication/views/next_view.hpp"
 
 namespace artillery::chains {
 
@@ -35,7 +36,7 @@ std::string name_chains(const status& known, Predicate holds) {
 /// A client that is no member does not know which nodes are present, and counts all replicas.
 std::size_t copies_of(const replication::view& chain, const settings& own, const host_list& hosts) noexcept {
   const auto counts = [&](const replication::member& each) {
-    return own.id.is_none() || hosts.is_present(each.id.node);
+    return own.id.is_none() || hosts.is_present(each.id.node) || hosts.is_leaving(each.id.node);
   };
   return static_cast<std::size_t>(std::ranges::count_if(chain.replicas, counts));
 }
@@ -281,13 +282,16 @@ node_report report_of(const facts& here) {
     const replication::replica_status& now = own.status;
     const bool is_replica = now.role != replication::role::none && now.role != replication::role::learner;
     const bool has_copy = now.has_copy && (is_replica || !mutant(chains_mutation::hides_dropped_copy));
+    const bool is_listed_on_disk =
+        now.view.storage == replication::storage_mode::disk && replication::is_replica(now.view, now.self);
     report.push_back({chain,
                       is_replica ? now.view.epoch : 0,
                       {own.objects, now.memory_bytes, now.disk.log_bytes + own.engine_bytes},
                       !own.failure.empty(),
                       own.failure.empty() && now.view.epoch == 0,
                       has_copy ? replication::version{now.last_epoch, now.last} : replication::version{},
-                      is_replica && now.is_storage_blocked()});
+                      is_replica && now.is_storage_blocked(),
+                      is_listed_on_disk && now.is_passive && own.failure.empty() && !now.is_storage_blocked()});
   }
   return report;
 }
@@ -305,10 +309,11 @@ bytes encode_report(const node_report& report) {
     out.put(static_cast<std::uint8_t>(each.is_reading)).put_varint(last.epoch).put_varint(last.seq);
     out.put(static_cast<std::uint8_t>(each.is_disk_blocked));
   }
+  for (const replica_report& each : report) out.put(static_cast<std::uint8_t>(each.is_returning));
   return bytes::copy(encoded);
 }
 
-/// An answer of 0.3 ends after the first list. Later releases may append fields after the second.
+/// An answer of 0.3 ends after the first list, and one of 0.4 after the second. Later releases may append more.
 std::optional<node_report> decode_report(bytes_view in) {
   detail::reader body{in};
   node_report report(body.take_count(replication::chains_max, 6));
@@ -325,6 +330,9 @@ std::optional<node_report> decode_report(bytes_view in) {
       each.last = replication::version{body.take_varint(), body.take_varint()};
       each.is_disk_blocked = body.take<bool>();
     }
+  }
+  if (body.left() != 0) {
+    for (replica_report& each : report) each.is_returning = body.take<bool>();
   }
   return body.failed() ? std::nullopt : std::optional{std::move(report)};
 }

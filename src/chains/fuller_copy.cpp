@@ -51,18 +51,24 @@ std::optional<held_copy> copy_beyond(const replication::version& last, std::size
   return fuller_than(own, chain, self, answers, hosts).value_or(held_copy{self, own.last->seq});
 }
 
-restart_plan plan_restarts(const status& surveyed, const std::set<std::size_t>& hosted) {
+restart_plan plan_restarts(const status& surveyed, const survey_answers& answers, const std::set<std::size_t>& hosted) {
   const auto name_of = [&](const node_id& id) {
     const auto found = std::ranges::find(surveyed.hosts, id, &host_status::id);
     return found == surveyed.hosts.end() || found->name.empty() ? to_short_string(id) : found->name;
   };
   restart_plan plan;
   std::string elsewhere;
+  std::string automatic;
   for (std::size_t i = 0; i < surveyed.chains.size(); ++i) {
     const chain_status& each = surveyed.chains[i];
     if (each.copies != 0) continue;
     const std::string chain = "chain " + std::to_string(i);
-    if (each.fuller_copy) {
+    const auto returning = std::ranges::find_if(answers, [&](const auto& of) {
+      return has_replica_at(each.view, of.first) && report_from(of.first, i, answers).is_returning;
+    });
+    if (returning != answers.end()) {
+      automatic += ' ' + name_of(returning->first) + " restarts " + chain + " from its disk: wait for that.";
+    } else if (each.fuller_copy) {
       plan.report.fuller_copy = each.fuller_copy->node;
       elsewhere += " For " + chain + ", " + name_of(each.fuller_copy->node) +
                    " may have a more complete copy: run the recovery there, or stop it first.";
@@ -77,7 +83,9 @@ restart_plan plan_restarts(const status& surveyed, const std::set<std::size_t>& 
     }
   }
   if (plan.chains.empty() && elsewhere.empty())
-    return {errc::has_quorum, {recovery_kind::none, "the table and all chains serve; nothing was changed"}};
+    return {errc::has_quorum,
+            {recovery_kind::none, "neither the table nor a chain is lost; nothing was changed." + automatic +
+                                      " For other problems, see the status of this node"}};
   plan.report.kind = recovery_kind::restart;
   plan.is_partial = !elsewhere.empty();
   if (plan.chains.empty()) plan.error = plan.report.fuller_copy.is_none() ? errc::not_serving : errc::stale_epoch;
@@ -87,7 +95,7 @@ restart_plan plan_restarts(const status& surveyed, const std::set<std::size_t>& 
            : "No replica of these chains is left, so they continue with this node's copies. "
              "Acknowledged writes that only absent nodes have are lost to them, so start all nodes that "
              "you can first.") +
-      elsewhere;
+      elsewhere + automatic;
   return plan;
 }
 

@@ -29,7 +29,8 @@ struct restart_plan {
 };
 /// Restarts the lost chains of which this node has the best copy. `surveyed`: after `find_fuller_copies`. `hosted`: the
 /// chains that have a replica at this node.
-[[nodiscard]] restart_plan plan_restarts(const status& surveyed, const std::set<std::size_t>& hosted);
+[[nodiscard]] restart_plan plan_restarts(const status& surveyed, const survey_answers& answers,
+                                         const std::set<std::size_t>& hosted);
 [[nodiscard]] recovery_report describe_rebuild(std::error_code error, const rebuild_report& rebuilt);
 
 }  // namespace artillery::chains

@@ -178,6 +178,7 @@ struct replica_report {
   /// Newest record of its copy; none without a whole copy. No value in an answer of 0.3.
   std::optional<replication::version> last{};
   bool is_disk_blocked = false;
+  bool is_returning = false;  ///< its disk has all that the view has committed, so it can restart the chain (R14)
 };
 using node_report = std::vector<replica_report>;
 using survey_answers = std::map<node_id, node_report>;

@@ -155,7 +155,7 @@ void chains_driver::restart_lost_chains(bool is_confirmed, recovery_handler done
           for (std::size_t i = 0; i < chains_.count; ++i) {
             if (replica_of(i) != nullptr) hosted.insert(i);
           }
-          restart_plan plan = plan_restarts(survey.surveyed, hosted);
+          restart_plan plan = plan_restarts(survey.surveyed, survey.answers, hosted);
           if (!is_confirmed) return done(plan.error, std::move(plan.report));
           restart_each(std::move(plan), done);
         });
@@ -171,7 +171,9 @@ void chains_driver::restart_each(restart_plan plan, recovery_handler done) {
   plan.chains.pop_back();
   auto next = [this, chain, plan = std::move(plan), done = std::move(done)](std::error_code error) mutable {
     plan.error = error;
-    if (error) plan.report.explanation = "chain " + std::to_string(chain) + " was not restarted: " + error.message();
+    if (error)
+      plan.report.explanation = "chain " + std::to_string(chain) + " was not restarted (" + error.message() +
+                                "): see the status, and retry if it still has no replica";
     restart_each(std::move(plan), std::move(done));
   };
   const auto own = replica_of(chain);

@@ -22,6 +22,7 @@ constexpr unsigned fitness_bits = 3;
 constexpr unsigned cut_off_bit = 4;
 constexpr unsigned needs_planner_bit = 8;
 constexpr unsigned loading_bit = 16;
+constexpr unsigned leaving_bit = 32;
 
 /// Removes a number and the space after it. Returns 0 if there is none.
 template <class Number>
@@ -41,7 +42,8 @@ std::optional<std::string_view> find_tag(const membership::member& of, std::stri
 
 std::string to_string(const host_tag& tag) {
   const unsigned state = static_cast<unsigned>(tag.fitness) | (tag.is_cut_off ? cut_off_bit : 0) |
-                         (tag.needs_planner ? needs_planner_bit : 0) | (tag.is_loading ? loading_bit : 0);
+                         (tag.needs_planner ? needs_planner_bit : 0) | (tag.is_loading ? loading_bit : 0) |
+                         (tag.is_leaving ? leaving_bit : 0);
   std::vector<std::uint64_t> rest{tag.backup, state, tag.proof.chain, tag.proof.epoch, tag.proof.incarnation};
   // The tag of 0.3 ends before the state.
   while (rest.size() > 2 && rest.back() == 0) rest.pop_back();
@@ -78,6 +80,7 @@ void host_list::update(const std::vector<membership::member>& members, std::size
     known.tag.is_cut_off = (state & cut_off_bit) != 0;
     known.tag.needs_planner = (state & needs_planner_bit) != 0;
     known.tag.is_loading = (state & loading_bit) != 0;
+    known.tag.is_leaving = (state & leaving_bit) != 0;
     known.tag.proof = {take_number<std::size_t>(text), take_number<std::uint64_t>(text),
                        take_number<std::uint64_t>(text)};
     const host* const before = find(each.id);
@@ -110,6 +113,11 @@ const host_list::host* host_list::find(const node_id& id) const noexcept {
 bool host_list::is_present(const node_id& id) const noexcept {
   const host* const known = find(id);
   return known != nullptr && known->is_present;
+}
+
+bool host_list::is_leaving(const node_id& id) const noexcept {
+  const host* const known = find(id);
+  return known != nullptr && known->runs && known->tag.is_leaving;
 }
 
 bool host_list::is_reimaged(const node_id& id) const noexcept {

@@ -35,6 +35,7 @@ struct host_tag {
   bool is_cut_off = false;     ///< the table does not answer its reads or its writes
   bool needs_planner = false;  ///< it is cut off, and is the root's head
   bool is_loading = false;     ///< a replica still reads its directory, some seconds after its start
+  bool is_leaving = false;     ///< only that keeps it from being offered, so its replicas still serve
 };
 [[nodiscard]] std::string to_string(const host_tag& tag);
 
@@ -62,6 +63,8 @@ public:
   [[nodiscard]] const host* find(const node_id& id) const noexcept;
   /// Whether it runs, has a port for replicas, and does not leave.
   [[nodiscard]] bool is_present(const node_id& id) const noexcept;
+  /// Whether it leaves, but still serves. Releases up to 0.4 do not publish that.
+  [[nodiscard]] bool is_leaving(const node_id& id) const noexcept;
   /// Whether a present node has the name and the address of this absent one, which has thus lost its directory.
   [[nodiscard]] bool is_reimaged(const node_id& id) const noexcept;
   /// An unknown node counts as absent since this node has run.

@@ -146,7 +146,9 @@ std::optional<rebuild_objection> objection_to_loss(const census& found, const re
       mutant(chains_mutation::rebuilds_intact))
     return std::nullopt;
   if (are_joining || !table.sources.empty())
-    return {{errc::already_running, "the table of views has been rebuilt, and the nodes are joining it. Wait for them",
+    return {{errc::already_running,
+             "the table of views has been rebuilt, and the nodes are joining it. Wait for them, or see the status of "
+             "each node that does not join",
              retry::never}};
   return {{errc::chain_in_use,
            "the table of views is intact: it answers, and no node has stopped its chains. For other problems, see "

@@ -64,8 +64,9 @@ cluster_row rebuilt_cluster(const census& found, const table_rows& former, std::
           at.settings.begins_alone && size == copy_count{0, 1}};
 }
 
-void warn_of_nodes(const census& found, const table_rows& former, const host_list& hosts, rebuild_report& into) {
-  std::set<node_id> missing;
+void warn_of_nodes(const census& found, const table_rows& former, const host_list& hosts,
+                   const detail::root_state& root, rebuild_report& into) {
+  std::set<node_id> missing{root.voters.begin(), root.voters.end()};
   for (const auto& [id, each] : hosts.all()) {
     if (each.tag.port != 0) missing.insert(id);
   }
@@ -134,7 +135,7 @@ rebuild_plan plan_rebuild(const census& found, const table_rows& former, const h
     ++loads.at(holder).heads;
     plan.report.chains.push_back({holder, hosts.name_of(holder), source.last, copies});
   }
-  warn_of_nodes(found, former, hosts, plan.report);
+  warn_of_nodes(found, former, hosts, at.facts.root, plan.report);
   if (found.table) warn_of_branches(found, *found.table, hosts, plan.report);
   warn_of_chains(plan.cluster.copies, plan.report);
   return plan;

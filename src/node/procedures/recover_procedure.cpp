@@ -179,7 +179,8 @@ root_state recover_procedure::update_root(node_step& step, const recovery_parts&
   const bool lacks_majority = !has_majority(step.newest_view(), step.lives);
   return {.is_lost = parts.has_lost_data || (lacks_majority && step.now >= started_at_ + root_returns_within),
           .is_divided = chain.conflict() && chain.conflict()->why == chain_conflict::reason::two_chains,
-          .may_lack_key = lacks_majority && !step.lives.key_mismatches().empty()};
+          .may_lack_key = lacks_majority && !step.lives.key_mismatches().empty(),
+          .voters = lacks_majority ? step.facts.votes.voters : std::vector<node_id>{}};
 }
 
 std::optional<call_result> recover_procedure::advance(recovery& one, node_step& step,
