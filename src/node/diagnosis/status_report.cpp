@@ -59,6 +59,9 @@ void add_remote(const examined_node& node, std::vector<finding>& all) {
     const bool refuses = each.code == finding_code::too_few_replicas && std::ranges::any_of(all, lacks_copies);
     all.push_back(each);
     if (refuses) all.back().stops_writes = true;
+    // A node that stays out, such as a restored one, does not endanger this chain.
+    if (each.code == finding_code::chain_conflict && node.has_chain() && node.lives.genesis_of(each.node) == 0)
+      all.back().severity = finding_severity::warning;
   }
 }
 

@@ -34,7 +34,9 @@ void drain_procedure::update(node_step& step, bool is_serving) {
   for (drain& each : std::exchange(drains_, {})) {
     auto result = has_chain ? advance(each, step)
                             : call_result{.error = errc::not_serving,
-                                          .text = "this node is no replica or spare of a shared chain: see its status"};
+                                          .text =
+                                              "this node is no replica or spare of a shared chain: repeat the call at "
+                                              "a replica, or see the status here"};
     // With many chains, only the table has drains. But `chain remove` and release 0.4 keep nodes out of the root.
     if (step.settings.chains != 0 && std::ranges::count(step.newest_view().kept_out, each.node) == 0)
       result = call_result{};
@@ -67,7 +69,9 @@ std::optional<call_result> drain_procedure::advance(drain& one, node_step& step)
   const auto tail = one.reports->find(chain.replicas.back().id.node);
   if (!step.is_chain_replica() && tail != one.reports->end() && tail->second.runs != peer_report::release::current)
     return call_result{.error = errc::unsupported_version,
-                       .text = step.lives.name_of(tail->first) + " runs an older release: finish the upgrade"};
+                       .text = step.lives.name_of(tail->first) +
+                               " runs an older release: finish the upgrade, or admit the node with `artillery chain "
+                               "add NODE` at that one"};
   request(one, replication::view_change::readmit(one.node), step);
   return std::nullopt;
 }

@@ -152,7 +152,8 @@ void leave_procedure::decide(request& own, node_step& step) {
       verdict->is_worth_waiting() && (is_last_copy ? !(is_in_vain && returns_later) : !(is_overdue || is_in_vain));
   if (waits && is_overdue) {
     keep_place(own, step);
-    step.log(log_level::error, std::string{last_copy_stays_advice} + note_on_root(step.settings));
+    step.log(log_level::error, std::string{last_copy_stays_advice} + ". It was " +
+                                   explain_wait_to_leave(*verdict, step) + note_on_root(step.settings));
     complete(own, errc::last_copy, step);
     return request_.reset();
   }
@@ -179,6 +180,11 @@ void leave_procedure::decide(request& own, node_step& step) {
       step.log(log_level::warning, std::string{last_copy_leaves_notice} + note_on_root(step.settings));
     if (own_report(step).holds_log) step.log(log_level::warning, std::string{last_log_leaves_notice});
   }
+  if (!is_last_copy && verdict->is_worth_waiting())
+    step.log(log_level::error,
+             "this node leaves at its timeout, although the chain needs it. Keep its directory, and "
+             "start it again. It was " +
+                 explain_wait_to_leave(*verdict, step) + note_on_root(step.settings));
   go(own, !is_last_copy || verdict->lacks != shortfall::copy, step);
 }
 

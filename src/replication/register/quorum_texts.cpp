@@ -23,7 +23,8 @@ std::string explanation_of(const voter_alarm& alarm) {
     case voter_alarm::kind::voters_disagree:
       return voter +
              " was bootstrapped with other voters than are configured here, so its vote is not counted. Nothing was "
-             "changed. Correct the list here, or start that voter with its own directory";
+             "changed. This is expected while nodes join a recovered chain. If it lasts, correct the list here, or "
+             "start that voter with its own directory";
     case voter_alarm::kind::wrong_node:
       return voter + " answers as node " + to_string(alarm.voter.node) +
              ", so its vote is not counted. Either two nodes have the same id, or the list of voters has a wrong "
