@@ -77,6 +77,14 @@ TEST_CASE("the last complete copy waits only if another node could take it", "[n
   CHECK_FALSE(all.release('a').is_worth_waiting());
 }
 
+TEST_CASE("the only copy on a disk goes to a node with a disk, if there is one", "[node][life]") {
+  reported_chain all{"a", "", "abc"};
+  all.of('b').is_durable = false;
+  CHECK(all.release('a').successors == ids("c"));
+  all.of('c').is_durable = false;
+  CHECK(all.release('a').successors == ids("bc"));
+}
+
 TEST_CASE("a voter that the majority needs waits for a successor", "[node][life]") {
   reported_chain all{"abd", "abc", "abd"};
   CHECK(all.release('a').lacks == shortfall::vote);

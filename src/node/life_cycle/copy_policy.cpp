@@ -1,6 +1,7 @@
 #include "node/life_cycle/copy_policy.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <tuple>
 #include <utility>
 
@@ -98,6 +99,11 @@ private:
       return who == asked_.node || leaves || is_barred || std::ranges::count(counted, who) != 0 ||
              !could_help(who, lacks);
     });
+    // Otherwise a node without a disk could take the place, and one with a disk would be needed beside it for good.
+    const auto has_disk = [&](const node_id& who) { return reports_.contains(who) && reports_.at(who).is_durable; };
+    if (lacks == shortfall::copy && own_.is_durable && std::ranges::none_of(counted, has_disk) &&
+        std::ranges::any_of(all, has_disk))
+      std::erase_if(all, std::not_fn(has_disk));
     return all;
   }
 
