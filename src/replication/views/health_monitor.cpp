@@ -188,7 +188,8 @@ void health_monitor::on_lapsed(bool is_successor, const lease& own, const durabi
   ++step.counters.hints;
   const node_id& who = (is_successor ? step.place.successor() : step.place.predecessor()).id.node;
   note_failed(who);
-  note_released(who, step);
+  // The leases of many chains pass through the root. If this host loses packets, it can stall that for the neighbour.
+  if (!step.config.is_one_of_many) note_released(who, step);
 }
 
 void health_monitor::hash(detail::state_hash& into, time_point now) const {
