@@ -170,6 +170,8 @@ struct accusing_node {
   replication::replica_status own;
   witnesses accuser;
   time_point now{1h};
+  duration delay{};  ///< of the answers
+  std::vector<witness_step::query> open;
 
   accusing_node() { own.accused = ids("b"); }
   /// Returns the answer of a node with this replica. Its own probes are answered by `reached`.
@@ -189,17 +191,19 @@ struct accusing_node {
   }
   /// Runs a round in which these nodes answer. Returns whether it confirms the accusation.
   bool round(std::string_view answering, std::string_view reached_by_c, bool does_b_serve = true) {
-    now += 1s;
-    witness_step step{id('a'), now, {&own}, ids("bc")};
+    if (open.empty()) now += 1s;
+    witness_step step{id('a'), now, {&own}, ids("bc"), std::move(open)};
     accuser.update(step);
-    const witness_step::query asked = step.queries.at(0);
+    const witness_step::query asked = std::exchange(step.queries, {}).at(0);
     replication::replica_status other;
     other.role = does_b_serve ? replication::role::tail : replication::role::none;
     std::vector<std::pair<node_id, std::string>> answers;
     for (const char each : answering)
       answers.emplace_back(id(each), testimony_of(each, asked.payload, other, reached_by_c));
     accuser.on_answers(asked.number, answers);
+    step.now = now += delay;
     accuser.update(step);
+    open = step.queries;
     return !step.confirmed.empty();
   }
 };
@@ -214,6 +218,20 @@ TEST_CASE("a host that loses packets gets no confirmation against a healthy repl
   for (int i = 0; i < 50; ++i) {
     for (const char* answering : {"bc", "c", "", "b", "bc"}) CHECK_FALSE(a.round(answering, "b"));
   }
+}
+
+TEST_CASE("answers that need a retransmission postpone the confirmation, but not for good", "[node][life]") {
+  const auto is_confirmed = [](int rounds_per_delay) {
+    accusing_node a;
+    for (int i = 1; i < 500; ++i) {
+      a.delay = i % rounds_per_delay == 0 ? 200ms : 1ms;
+      if (a.round("bc", "b")) return true;
+    }
+    return false;
+  };
+  CHECK_FALSE(is_confirmed(10));
+  CHECK(is_confirmed(40));
+  CHECK(is_confirmed(3));  // the accusation outlasts 64 delays
 }
 
 TEST_CASE("a lasting fault between two replicas is confirmed in the end", "[node][life]") {

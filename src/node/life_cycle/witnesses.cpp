@@ -18,13 +18,20 @@ constexpr std::size_t accused_max = 8;
 constexpr std::size_t witness_chains_max = 32;
 constexpr std::size_t witnesses_max = 3;
 constexpr std::size_t testimonies_max = 32;
-/// A round takes twice the time of a probe, which is a sixteenth of the chain's lease within these bounds.
+/// A round takes at most twice the time of a probe, which is a sixteenth of the chain's lease within these bounds.
 constexpr duration probe_time_min = std::chrono::milliseconds{125};
 constexpr duration probe_time_max = std::chrono::seconds{2};
-/// A host that loses a tenth of its packets hardly ever has this many equal rounds while its accusation lasts.
-constexpr std::size_t steady_rounds_min = 16;
+/// Rounds that all nodes answer end early. This many fit into the time of one that times out.
+constexpr int short_rounds = 4;
+/// A host that loses a tenth of its packets hardly ever has this many equal short rounds.
+constexpr int steady_rounds_min = 16 * short_rounds;
 /// If nobody has answered at all, the authority decides whether the accuser is cut off.
-constexpr std::size_t silent_rounds_min = 8;
+constexpr int silent_rounds_min = 8 * short_rounds;
+/// Membership repeats a lost datagram, so most losses only delay a round. A busy host does that too, but less often.
+constexpr duration round_late_after = std::chrono::milliseconds{75};
+constexpr int late_round_penalty = 16;
+/// A stream that only loses packets has recovered by then. Jitter must not keep a chain stopped for good.
+constexpr int late_rounds_max = 64;
 
 /// In a question: the accused and their chains. In an answer: those that answer, and the chains that the sender serves.
 struct witness_message {
@@ -140,9 +147,17 @@ void witnesses::note_accusations(witness_step& step) {
 void witnesses::judge(const answer_map& answers, witness_step& step) {
   std::set<node_id> answered;
   for (const auto& each : answers) answered.insert(each.first);
+  const duration took = step.now - asked_at_;
+  const bool has_timed_out = answers.size() < asked_nodes_;
+  if (!has_timed_out) asks_at_ = asked_at_ + (asks_at_ - asked_at_) / short_rounds;
   for (auto& [about, one] : accusations_) {
     if (!std::exchange(one.is_asked, false)) continue;
-    one.steady_rounds = std::exchange(one.answered, answered) == answered ? one.steady_rounds + 1 : 1;
+    if (std::exchange(one.answered, answered) != answered) one.steady_rounds = 0;
+    const bool is_late =
+        took - std::exchange(one.took, took) > round_late_after && ++one.late_rounds <= late_rounds_max;
+    one.steady_rounds = std::max(0, one.steady_rounds + (has_timed_out ? short_rounds
+                                                         : is_late     ? -late_round_penalty
+                                                                       : 1));
     one.has_answer = one.has_answer || !answered.empty();
     const bool is_steady = one.steady_rounds >= (one.has_answer ? steady_rounds_min : silent_rounds_min);
     if (is_steady || shows_failure(about.first, about.second, answers)) step.confirmed.push_back(about);
@@ -167,6 +182,8 @@ void witnesses::ask(witness_step& step) {
     if (asked.size() < question.nodes.size() + witnesses_max) add(asked, each);
   }
   round_ = ++last_query_;
+  asked_at_ = step.now;
+  asked_nodes_ = asked.size();
   asks_at_ = step.now + 2 * question.probe_time;
   step.queries.push_back({round_, std::move(asked), encode_witness_message(question), 2 * question.probe_time});
 }

@@ -41,7 +41,8 @@ struct witness_step {
 ///
 /// - the accused answers that it does not serve the chain, or
 /// - neither the accuser nor any witness gets an answer from it, or
-/// - the same nodes have answered every round for seconds. The accuser then loses no packets, and the fault lies
+/// - the same nodes have answered every round promptly for seconds. The accuser then loses no packets, and the fault
+/// lies
 ///   between the two replicas.
 ///
 /// The rule is suspended if there is no third node, or if only older releases answer.
@@ -63,10 +64,12 @@ private:
     std::optional<answer_map> answers{};
   };
   struct accusation {
-    bool is_asked = false;          ///< the open round covers it
-    bool has_answer = false;        ///< in any round
-    std::set<node_id> answered{};   ///< the last round
-    std::size_t steady_rounds = 0;  ///< in a row, with the same nodes in `answered`
+    bool is_asked = false;            ///< the open round covers it
+    bool has_answer = false;          ///< in any round
+    std::set<node_id> answered{};     ///< the last round
+    duration took = duration::max();  ///< the last round
+    int steady_rounds = 0;            ///< short ones in a row with the same nodes in `answered`, less the penalties
+    int late_rounds = 0;
   };
   using accusation_map = std::map<std::pair<std::uint64_t, node_id>, accusation>;
 
@@ -81,6 +84,8 @@ private:
   std::uint64_t last_query_ = 0;
   std::uint64_t round_ = 0;  ///< number of the accuser's open query; 0: none
   std::optional<answer_map> round_answers_;
+  std::size_t asked_nodes_ = 0;
+  time_point asked_at_{};
   time_point asks_at_ = time_point::min();
 };
 
