@@ -8,8 +8,8 @@
 // R1: the steps from one view to the next. Each step keeps the order of the replicas, the voters, and everything that
 // is fixed when the chain begins. `readers` of the next view lists all who may hold a lease while that view is in
 // force:
-// - the replicas of `now` if its tail is known to have opened (it opens only when nobody else holds a lease), or else
-//   all readers of `now`,
+// - the replicas of `now` if its tail is known to have opened, or all dropped readers have confirmed the end of their
+//   leases (either way, nobody else holds one), or else all readers of `now`,
 // - the replicas of the next view.
 //
 // A step returns nothing if it is impossible: no replica would remain, a list would be too long, or the node concerned

@@ -49,6 +49,7 @@ public:
 
   void begin_epoch(const view& before, const replica_step& step);
   void want(std::size_t replicas) noexcept { repair_.want(replicas); }
+  void forgive(const node_id& who) { repair_.forgive(who); }
   void hint(const node_id& about, peer_hint what, time_point now);
   /// Returns whether the regular look at the chain is due. If so, sets the time for the next one.
   [[nodiscard]] bool takes_look(const replica_step& step) noexcept;

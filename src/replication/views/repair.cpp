@@ -23,8 +23,12 @@ std::optional<view> repair::next_step(const view& now, const chain_health& seen,
   return std::nullopt;
 }
 
-void repair::leaves(const node_id& who, time_point at) {
+void repair::forgive(const node_id& who) {
   std::erase_if(failures_, [&](const failures& of) { return of.who == who; });
+}
+
+void repair::leaves(const node_id& who, time_point at) {
+  forgive(who);
   std::erase_if(leaving_, [&](const departure& of) { return of.who == who || at - of.since >= departure_max; });
   if (leaving_.size() < remembered_max) leaving_.push_back({who, at});
 }

@@ -36,6 +36,8 @@ public:
 
   /// Returns the view to propose, if any.
   [[nodiscard]] std::optional<view> next_step(const view& now, const chain_health& seen, time_point at) const;
+  /// Forgets the failures of one node.
+  void forgive(const node_id& who);
   /// Forgets all failures and reserved places: every node may join at once.
   void forgive() noexcept {
     failures_.clear();
