@@ -217,8 +217,9 @@ bool persistence::note_branch(const view_transition& from, const own_past& past,
     return false;
   } else if (from.was_replica || (before != 0 && epoch - before >= epoch_jump_min)) {  // a force, also at a learner
     branches_.add({epoch, last, true});
-  } else if (before == 0) {  // a founding, or the start of a chain whose view never changes
-    branches_.add({epoch, last, last.seq == 0});
+  } else if (before == 0) {  // a founding, a force without a view, or the start of a chain whose view never changes
+    const bool is_shared = step.place.follows_views() && !step.place.is_private();
+    branches_.add({epoch, last, last.seq == 0 || (is_shared && epoch - last.epoch >= epoch_jump_min)});
   } else if (past.alone_epoch == before + 1 &&
              step.place.has_one_replica()) {  // R14 keeps the disks, `begun_again` does not
     // A replica that was forced before it took part again has not marked the force yet.
