@@ -20,21 +20,6 @@ bool lacks_common_key(const node_id& who, const node_step& step) {
   return keys && step.facts.keys && !have_common_key(*keys, *step.facts.keys);
 }
 
-/// Says what to do at this node if the voters of its chain do not return.
-std::string last_resort(const node_step& step) {
-  const std::string condition =
-      ". Only if a majority is lost for good" + std::string{step.lives.uses_keys() ? but_not_keys : ""};
-  // The directory also has the replicas of the data chains.
-  if (step.settings.chains != 0) return condition + ", " + std::string{rebuild_advice};
-  if (!step.facts.replica.has_copy && !step.is_chain_replica())
-    return ". This node has no data of the chain: if the chain is lost for good, start it with an empty directory (and "
-           "an empty state machine, if any; to continue with its data, call async_adopt in a new cluster)";
-  return condition +
-         ", run `artillery recover` here (in a program: node::async_recover): a new chain then begins "
-         "with the data " +
-         (step.settings.stores_objects ? "on this node's disk" : "of this node") + advise_on_log(step.facts.replica);
-}
-
 /// Returns how much of its copy a learner has, as known by the tail that sends it.
 std::string progress_of(const replication::replica_status& here, const node_id& who) {
   for (const replication::learner_status& one : here.learners) {
@@ -139,6 +124,20 @@ std::string describe_missing_votes(const node_step& step) {
       text += " (has no cluster key in common with this node: install the same key at both)";
   }
   return text;
+}
+
+std::string last_resort(const node_step& step) {
+  const std::string condition =
+      ". Only if a majority is lost for good" + std::string{step.lives.uses_keys() ? but_not_keys : ""};
+  // The directory also has the replicas of the data chains.
+  if (step.settings.chains != 0) return condition + ", " + std::string{rebuild_advice};
+  if (!step.facts.replica.has_copy && !step.is_chain_replica())
+    return ". This node has no data of the chain: if the chain is lost for good, start it with an empty directory (and "
+           "an empty state machine, if any; to continue with its data, call async_adopt in a new cluster)";
+  return condition +
+         ", run `artillery recover` here (in a program: node::async_recover): a new chain then begins "
+         "with the data " +
+         (step.settings.stores_objects ? "on this node's disk" : "of this node") + advise_on_log(step.facts.replica);
 }
 
 std::string explain_missing_voters(const node_step& step) {

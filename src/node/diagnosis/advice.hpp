@@ -43,6 +43,8 @@ inline constexpr std::string_view earlier_vote_advice =
 [[nodiscard]] std::string explain_missing_voters(const node_step& step);
 /// For a chain whose voters are present, but do not answer.
 [[nodiscard]] std::string explain_silent_voters(const node_step& step);
+/// Returns a sentence to append, on what to do if a majority of the voters is lost for good.
+[[nodiscard]] std::string last_resort(const node_step& step);
 
 // --- lost data, and forced chains ---
 

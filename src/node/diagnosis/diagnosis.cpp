@@ -90,6 +90,10 @@ std::string diagnosis::remark_of(const procedure_results& found, const node_step
       return "bootstrapping the chain; waiting for the votes of " + missing;
   }
   if (bootstrap.waits_for_own_chain()) return explain_missing_voters(step);
+  if (bootstrap.is_unconfirmed() && !lost_majority_.empty()) return lost_majority_;
+  // If no node knows a view, this one may have the copy to which the others refer a recovery.
+  if (bootstrap.is_unconfirmed() && step.newest_view().epoch == 0 && step.facts.replica.has_copy && bootstrap.earlier())
+    return bootstrap.remark() + last_resort(step);
   if (state_ == chain_state::waiting && step.facts.has_seeds && step.lives.others().empty())
     return bootstrap.remark() + "; none of this node's seeds is a live member: if this lasts, check their addresses";
   if (state_ != chain_state::confirming || !bootstrap.belongs()) return bootstrap.remark();
@@ -142,7 +146,7 @@ void diagnosis::report_lost_majority(const chain_bootstrap& bootstrap, node_step
   if (missing == lost_majority_) return;
   // Membership forgets failed members after a while. They are missing all the same.
   if (missing.empty() && bootstrap.chain() && !has_majority(chain, step.lives)) return;
-  if (missing.empty())
+  if (missing.empty() && chain.epoch != 0)
     step.log(log_level::warning, "a majority of the chain's voters is available again");
   else if (lost_majority_.empty())  // the status shows which voters are missing later
     step.log(log_level::error, missing);

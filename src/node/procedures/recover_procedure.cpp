@@ -72,6 +72,10 @@ recovery_report compare_copies(recovery_kind kind, peer_reports reports, const n
                             ? " has a complete copy of the replicated log, and this node has none"
                             : " has a more complete copy") +
                        ": run the recovery at that node, or stop it first";
+  if (own.lineage.is_stopped && reports.at(best).epoch != 0)
+    report.explanation +=
+        ". If that node keeps serving, it runs release 0.4 or older: follow its status instead, and start this node "
+        "with an empty directory";
   return report;
 }
 

@@ -151,7 +151,13 @@ bool node_operator::recover(const std::string& step, bool must_succeed) {
 
 /// Keeps either side. The nodes of the other one that cannot set their writes aside need empty directories.
 void node_operator::choose_side(const std::vector<machine*>& stopped) {
-  const auto command = [](node_process& node, auto done) { node.recover(done); };
+  const auto refusal = std::make_shared<std::string>();
+  const auto command = [refusal](node_process& node, auto done) {
+    node.recover([refusal, done](const detail::call_result& result) {
+      *refusal = result.recovery.explanation;
+      done(result);
+    });
+  };
   std::vector<machine*> serving = saying("at the side whose data you keep");
   if (serving.empty() || (cluster_.count_of("sides_chosen") == 0 && world_.seed_for("side") % 2 == 0)) {
     if (serving.empty() && !saying("start this node with an empty directory").empty())
@@ -159,6 +165,9 @@ void node_operator::choose_side(const std::vector<machine*>& stopped) {
     serving = stopped;
   }
   run_command("sides_chosen", *serving.front(), false, command);
+  if (!has_text(*refusal, "follow its status instead")) return;
+  keep_one_chain();
+  empty_directories({serving.front()});
 }
 
 bool node_operator::keep_one_chain() {
