@@ -64,8 +64,7 @@ void size_keeper::write_back(node_step& step) {
   replication::chain_size size = known_.size;
   size.replicas = std::max(size.replicas, chain.voters.size());
   // A dropped replica misses the end of a shrink. The voters show it, so that all nodes write the same size.
-  const auto votes = [&](const node_id& who) { return lists_node(chain.voters, who); };
-  if (chain.voters.size() == known_.size.replicas && std::ranges::all_of(size.keep, votes)) size.is_trimmed = true;
+  if (chain.voters.size() == known_.size.replicas) size.is_trimmed = true;
   // Trimming again would move the votes to whichever nodes have joined first.
   size.is_trimmed = size.is_trimmed && chain.replicas.size() + chain.learners.size() <= size.replicas;
   step.act(action::write_size{std::move(size), write_back_interval});
