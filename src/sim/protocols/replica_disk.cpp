@@ -258,7 +258,7 @@ void replica_disk::settle(const kept_item& what) {
 
 bool replica_disk::knows(const version& which) const {
   if (!is_whole_) return false;
-  if (which.seq <= base_.seq) return which.seq < base_.seq || which == base_;
+  if (which.seq <= base_.seq) return (which.seq < base_.seq && which.epoch <= base_.epoch) || which == base_;
   const std::size_t place = static_cast<std::size_t>(which.seq - base_.seq - 1);
   return place < records_.size() && records_[place] == which;
 }

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <string>
 
+#include "worlds/log/log_operator.hpp"
 #include "worlds/nodes/node_operator.hpp"
 #include "worlds/nodes/node_process.hpp"
 
@@ -16,6 +17,14 @@ using namespace std::chrono_literals;
 constexpr duration resize_timeout = 20s;
 /// A node counts as slow for a minute, and may then wait as long to be admitted.
 constexpr duration resize_takes_max = 200s;
+
+std::vector<machine*> running_logs(node_cluster& cluster) {
+  std::vector<machine*> all;
+  for (machine& each : cluster.machines()) {
+    if (each.process != nullptr && each.log.kind != log_kind::none) all.push_back(&each);
+  }
+  return all;
+}
 
 }  // namespace
 
@@ -173,6 +182,7 @@ void cluster_changes::resize_until_done(std::size_t size, const resize_options& 
                                     call->value_or(detail::call_result{}).resized.reason);
     if (!sizes_.is_durable() && world_.now() >= since + resize_timeout)
       node_operator{world_, cluster_}.follow_advice(true);
+    if (world_.now() >= since + 2 * resize_timeout) follow_advice_of_logs(cluster_, running_logs(cluster_));
     world_.run_for(1s);
     call = call_resize(size, how);
   }
