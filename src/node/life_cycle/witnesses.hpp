@@ -42,8 +42,7 @@ struct witness_step {
 /// - the accused answers that it does not serve the chain, or
 /// - neither the accuser nor any witness gets an answer from it, or
 /// - the same nodes have answered every round promptly for seconds. The accuser then loses no packets, and the fault
-/// lies
-///   between the two replicas.
+///   lies between the two replicas.
 ///
 /// The rule is suspended if there is no third node, or if only older releases answer.
 class witnesses {
