@@ -40,7 +40,7 @@ void local_log::flush(std::uint64_t applied, const log_step& step) {
     problem_ = "a write of the log's files has lasted longer than apply_timeout. Check the disk";
 }
 
-/// Nothing waits for the record, and an error is not retried. Without it, L7 refuses more, never less.
+/// Nothing waits for the record, and an error is not retried. With an outdated one, L7 refuses more, never less.
 void local_log::record_epoch(const log_step& step) {
   if (!step.setup.has_machine || !step.setup.has_directory || !problem_.empty()) return;
   if (stored_.synced < stored_.last.index || stored_.last.epoch <= std::max(recorded_epoch_, stored_.reached.epoch))
@@ -52,7 +52,7 @@ void local_log::record_epoch(const log_step& step) {
 std::optional<position> local_log::lost_epoch() const noexcept {
   const position& reached = stored_.reached;
   const bool is_lost =
-      end_.epoch != 0 && reached.log == end_.log && reached.epoch > end_.epoch && reached.index > end_.index;
+      reached.log == end_.log && reached.epoch > end_.epoch && (end_.epoch == 0 || reached.index > end_.index);
   return is_lost ? std::optional{reached} : std::nullopt;
 }
 

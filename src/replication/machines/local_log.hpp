@@ -40,7 +40,7 @@ public:
   [[nodiscard]] const position& end() const noexcept { return end_; }
   /// L7: returns the newest entry whose epoch is on disk.
   [[nodiscard]] std::uint64_t applicable() const noexcept { return held_from_ == 0 ? end_.index : held_from_ - 1; }
-  /// Returns a position of a later epoch that the journal had before it was cut short.
+  /// Returns a position of a later epoch that the journal had before it was cut short or damaged.
   [[nodiscard]] std::optional<position> lost_epoch() const noexcept;
   /// Like `disk::read`.
   [[nodiscard]] std::vector<batch> in_memory(std::uint64_t from, std::size_t bytes_max) const;
