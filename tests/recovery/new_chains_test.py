@@ -129,6 +129,40 @@ def test_one_of_two_simultaneous_recoveries_is_refused(cluster):
         node.check_objects(5)
 
 
+def test_a_recovery_is_refused_beside_a_majority_and_at_a_lesser_copy(cluster):
+    a, b, c, *others = nodes = cluster.nodes[:5]
+    cluster.start(*nodes, expect=5)
+    a.fill(5)
+    wait_until("all are replicas", lambda: len(cluster.replicas(a)) == 5)
+    check("a majority of the voters answers" in a.printed("recover", "--yes", codes=(1,)), "the refusal has no cause")
+    cluster.cut_power(a)
+    c.fill(9)
+    wait_until("b has these writes", lambda: b in cluster.replicas(c))
+    b.check_objects(9)
+    cluster.cut_power(c, *others)
+    cluster.start(a, expect=5)
+    check("has a more complete copy" in a.printed("recover", "--yes", codes=(1,)), "the refusal names no other node")
+    b.run("recover", "--yes")
+    for node in (a, b):
+        node.check_objects(9)
+
+
+def test_a_restored_backup_changes_nothing_in_the_running_cluster(cluster):
+    a, b, c = cluster.found_with(5)
+    restored, backup = cluster.nodes[3], cluster.folder / "backup"
+    a.run("backup", backup)
+    a.fill(9)
+    cluster.run("restore", backup, "--dir", restored.directory)
+    cluster.start(restored)
+    wait_until("it names the cause", lambda: restored.advice("was restored from a backup"))
+    restored.run("recover", "--yes", codes=(1,))
+    check(not restored.ask("count", timeout_ms=500)["ok"], "the restored node serves")
+    a.put("later")
+    for node in (a, b, c):
+        node.check_objects(10)
+    check(restored.keeps(), "the restored data is gone")
+
+
 def test_fencing_tokens_rise_each_time_a_backup_is_restored(cluster):
     a, b, c = cluster.found()
     backup = str(cluster.folder / "backup")
