@@ -48,6 +48,7 @@ public:
   }
   void OnCompactionCompleted(rocksdb::DB* /*db*/, const rocksdb::CompactionJobInfo& job) override {
     compacted_ = 0;
+    ++compactions_;
     const std::lock_guard guard{mutex_};
     if (job.status.ok()) compaction_error_ = {};
     changed_.notify_all();
@@ -80,6 +81,8 @@ public:
   }
   /// Returns the size of the files that the compaction in progress has written.
   [[nodiscard]] std::uint64_t compacted() const noexcept { return compacted_; }
+  /// Returns how many compactions have ended. Each counts just before it deletes its inputs.
+  [[nodiscard]] std::uint64_t compactions() const noexcept { return compactions_; }
 
 private:
   static constexpr std::chrono::milliseconds poll_interval{10};
@@ -89,6 +92,7 @@ private:
   rocksdb::Status error_;
   rocksdb::Status compaction_error_;
   std::atomic<std::uint64_t> compacted_{0};
+  std::atomic<std::uint64_t> compactions_{0};
 };
 
 }  // namespace artillery

@@ -120,6 +120,17 @@ bool is_locked(const rocksdb::Status& status) {
   return text.starts_with("IO error: While lock file") || text.starts_with("IO error: lock hold by current process");
 }
 
+/// RocksDB looks for such files when deletions are enabled again. Older versions have a parameter `force`.
+template <class Database>
+void delete_unused_files(Database& db) {
+  if (!db.DisableFileDeletions().ok()) return;
+  if constexpr (requires { db.EnableFileDeletions(false); }) {
+    db.EnableFileDeletions(false).PermitUncheckedError();
+  } else {
+    db.EnableFileDeletions().PermitUncheckedError();
+  }
+}
+
 /// RocksDB returns a `unique_ptr` in newer versions, and a plain pointer in older ones.
 template <class Database>
 rocksdb::Status open_database(const rocksdb::Options& options, const std::string& path,
@@ -307,7 +318,7 @@ public:
 
   [[nodiscard]] stored fetch(std::string_view key) const override {
     const auto row = std::make_shared<rocksdb::PinnableSlice>();
-    const rocksdb::Status status = db_->Get({}, db_->DefaultColumnFamily(), key_of(key), row.get());
+    const rocksdb::Status status = get(key_of(key), *row);
     if (status.IsNotFound()) return {};
     check(status);
     const bytes_view view = as_bytes({row->data(), row->size()});
@@ -343,11 +354,11 @@ public:
   [[nodiscard]] std::size_t size() const override { return static_cast<std::size_t>(tally().objects); }
 
   [[nodiscard]] version last_applied() const override {
-    std::string row;
-    const rocksdb::Status status = db_->Get({}, newest_key, &row);
+    rocksdb::PinnableSlice row;
+    const rocksdb::Status status = get(newest_key, row);
     if (status.IsNotFound()) return {};
     check(status);
-    return from_row(bytes{row}).version;
+    return from_row(bytes{row.ToString()}).version;
   }
 
   void write(std::span<const object> changes, const version& newest) override {
@@ -435,6 +446,15 @@ public:
   }
 
 private:
+  /// A lookup keeps a compaction from deleting the tables that it has replaced. Unlike an iterator, it then leaves them
+  /// to the next flush, which a full disk prevents.
+  [[nodiscard]] rocksdb::Status get(const rocksdb::Slice& key, rocksdb::PinnableSlice& row) const {
+    const std::uint64_t before = jobs_->compactions();
+    rocksdb::Status status = db_->Get({}, db_->DefaultColumnFamily(), key, &row);
+    if (jobs_->compactions() != before) delete_unused_files(*db_);
+    return status;
+  }
+
   [[nodiscard]] object_tally tally() const {
     const std::lock_guard guard{mutex_};
     return tally_;
@@ -445,7 +465,7 @@ private:
     for (const object& each : changes) {
       const std::string key = key_of(each.key.text());
       rocksdb::PinnableSlice row;
-      if (db_->Get({}, db_->DefaultColumnFamily(), key, &row).ok()) counted.remove(payload_of(key, row));
+      if (get(key, row).ok()) counted.remove(payload_of(key, row));
       if (each.newest.value) counted.add(each.key.size() + each.newest.value->size());
     }
     return counted;

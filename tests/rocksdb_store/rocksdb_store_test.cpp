@@ -22,6 +22,7 @@
 #include <string_view>
 #include <system_error>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "artillery/error.hpp"
@@ -41,6 +42,7 @@ namespace {
 std::atomic<int> error_of_disk{0};
 std::atomic<bool> fails_for_compactions_only{false};
 std::atomic<const char*> fails_for_files_named{""};
+thread_local const std::function<void()>* during_next_read = nullptr;
 
 std::error_code error_of(const std::function<void()>& call) {
   try {
@@ -244,6 +246,29 @@ TEST_CASE("a database counts its objects across a restart, and reclaims the spac
   engine->reclaim_space();
   engine->clear();
   CHECK(space().objects == 0);
+}
+
+/// Lets a test act in the middle of a lookup.
+extern "C" ssize_t pread(int descriptor, void* into, std::size_t size, off_t offset) {
+  if (const auto* const action = std::exchange(during_next_read, nullptr)) (*action)();
+  return ::syscall(SYS_pread64, descriptor, into, size, offset);
+}
+
+TEST_CASE("a read that outlasts a compaction does not keep the replaced tables on the disk", "[rocksdb]") {
+  const support::scratch_directory scratch;
+  const auto engine = open_rocksdb({.path = scratch.file("objects")});
+  change_jobs(*engine, 0, 1000, bytes{"first"});
+  engine->sync();
+  change_jobs(*engine, 900, 100, std::nullopt);
+  engine->sync();
+  const std::function<void()> compact = [&engine] {
+    engine->reclaim_space();
+    while (engine->report_space().value().is_compacting) std::this_thread::yield();
+  };
+  during_next_read = &compact;
+  CHECK(engine->fetch(job(500)).value == bytes{"first"});
+  REQUIRE(std::exchange(during_next_read, nullptr) == nullptr);
+  CHECK(size_of_tables(scratch.file("objects")) == engine->report_space().value().files);
 }
 
 TEST_CASE("a database above its limit refuses growth until objects are erased", "[rocksdb]") {
