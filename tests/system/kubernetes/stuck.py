@@ -15,7 +15,9 @@ class Stuck(Release):
         wait_until("the last pod is replaced", lambda: self.images() == [MISSING_IMAGE] * 2 + ["artillery:test"])
 
     def the_old_pods_are_deleted(self):
-        self.namespace.kubectl("delete", "pod", "shop-0", "shop-1")
+        # kubectl's own wait can hang if a new pod of the same name appears at once.
+        self.namespace.kubectl("delete", "pod", "shop-0", "shop-1", "--wait=false")
+        wait_until("all pods are replaced", lambda: self.images() == ["artillery:test"] * 3)
         self.wait_until_ready()
         self.load.add_ballast()
 
