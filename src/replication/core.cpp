@@ -852,7 +852,7 @@ void core::settle_proposal(const authority_view& answer, const replica_step& ste
   if (!answer.fences && was_to_promote && !mutant(mutation::thaws_unfenced)) {
     // It may still be chosen. Only a newer view rules that out, so propose one without the learner.
     const replica_id learner = *tail_.promoting();
-    reconfiguration_.forgive(learner.node);  // it has caught up, and is not at fault
+    reconfiguration_.forgive(learner.node);  // no backoff: the proposal has failed, not the learner
     if (auto next = without(place_.view(), {&learner, 1}, place_.tail_opened())) propose(std::move(*next), step);
     return;
   }

@@ -21,7 +21,7 @@ constexpr std::size_t testimonies_max = 32;
 /// A round takes at most twice the time of a probe, which is a sixteenth of the chain's lease within these bounds.
 constexpr duration probe_time_min = std::chrono::milliseconds{125};
 constexpr duration probe_time_max = std::chrono::seconds{2};
-/// Rounds that all nodes answer end early. This many fit into the time of one that times out.
+/// A round is short if all nodes answer. A round that times out counts as this many short ones.
 constexpr int short_rounds = 4;
 /// A host that loses a tenth of its packets hardly ever has this many equal short rounds.
 constexpr int steady_rounds_min = 16 * short_rounds;

@@ -66,7 +66,7 @@ private:
     bool is_asked = false;            ///< the open round covers it
     bool has_answer = false;          ///< in any round
     std::set<node_id> answered{};     ///< the last round
-    duration took = duration::max();  ///< the last round
+    duration took = duration::max();  ///< duration of the last round
     int steady_rounds = 0;            ///< short ones in a row with the same nodes in `answered`, less the penalties
     int late_rounds = 0;
   };
