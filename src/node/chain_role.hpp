@@ -21,4 +21,9 @@ namespace artillery::detail {
   return own + 1 == all.end() ? role::tail : role::middle;
 }
 
+/// Whether a recovery can continue the chain at this replica. The view need not list it any more.
+[[nodiscard]] inline bool has_copy_to_recover(const replication::replica_status& here) noexcept {
+  return here.has_copy || (here.role != replication::role::none && here.role != replication::role::learner);
+}
+
 }  // namespace artillery::detail

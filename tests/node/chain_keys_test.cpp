@@ -111,26 +111,26 @@ TEST_CASE("a new chain is not suggested while the missing voters may only lack a
   const auto failed = member_state::failed;
   SECTION("they have only the old key, as far as this node knows") {
     const auto lives = seen_by(1, {keyed(1, {new_key}), keyed(2, {old_key}, failed), keyed(3, {old_key}, failed)});
-    const std::string text = explain_lost_majority(chain, lives);
+    const std::string text = explain_lost_majority(chain, lives, true);
     CHECK_THAT(text, Contains("b (00000000) and c (00000000) do not have the key 22") && !Contains("--force") &&
                          !Contains("start again"));
   }
   SECTION("this node has only the old key") {
     const auto lives = seen_by(3, {keyed(1, {new_key}, failed), keyed(2, {new_key}, failed), keyed(3, {old_key})});
-    const std::string text = explain_lost_majority(chain, lives);
+    const std::string text = explain_lost_majority(chain, lives, true);
     CHECK_THAT(text, Contains("this node does not have the key 22") && Contains("run here: artillery key install") &&
                          !Contains("--force") && !Contains("check the network"));
   }
   SECTION("messages under another key arrive from them") {
     const auto lives = seen_by(1, {keyed(1, {new_key}), keyed(2, {new_key}, failed), keyed(3, {new_key}, failed)},
                                {{host(2, 7946), old_key}});
-    CHECK_THAT(explain_lost_majority(chain, lives),
+    CHECK_THAT(explain_lost_majority(chain, lives, true),
                Contains("the node at 10.0.0.2 uses the key 11, which this node does not have") &&
                    Contains("c (00000000) has left or failed: start again") && !Contains("--force"));
   }
   SECTION("nothing is known of their keys") {
     const auto lives = seen_by(1, {keyed(1, {new_key}), keyed(2, {new_key}, failed), keyed(3, {new_key}, failed)});
-    CHECK_THAT(explain_lost_majority(chain, lives),
+    CHECK_THAT(explain_lost_majority(chain, lives, true),
                Contains("do not merely lack the cluster's key") && Contains("artillery recover"));
   }
 }

@@ -135,21 +135,22 @@ TEST_CASE("a voter that returns at a different address is available there", "[no
   const chain_lives lives = seen({host(1, 1000), host(2, 2000, member_state::failed), moved});
   CHECK(lives.voters() == std::vector<replication::voter_address>{{id(1), endpoint::v4(127, 0, 0, 1, 7001)},
                                                                   {id(3), endpoint::v4(127, 0, 0, 9, 7002)}});
-  CHECK(explain_lost_majority(chain, lives).empty());
+  CHECK(explain_lost_majority(chain, lives, true).empty());
   CHECK(why_not_to_stop(chain, 3, seen({host(1, 1000), host(2, 2000), moved})).empty());
 }
 
 TEST_CASE("a lost majority of voters is reported together with the repair command", "[node][lives]") {
   const replication::view chain = chain_of({listed(1, 1000), listed(2, 2000), listed(3, 3000)});
   const auto told = [&](member_state second, member_state third) {
-    return explain_lost_majority(chain, seen({host(1, 1000), host(2, 2000, second), host(3, 3000, third)}));
+    return explain_lost_majority(chain, seen({host(1, 1000), host(2, 2000, second), host(3, 3000, third)}), true);
   };
   CHECK(told(member_state::alive, member_state::failed).empty());
   CHECK(told(member_state::suspect, member_state::failed).empty());
   CHECK_THAT(told(member_state::left, member_state::left),
              Catch::StartsWith("no majority") && Catch::Contains("so writes and strong reads") &&
                  Catch::Contains("have left or failed") && Catch::Contains("artillery recover"));
-  CHECK(explain_lost_majority(chain, seen({host(1, 1000)})).empty());  // it has just started and knows no others yet
+  CHECK(explain_lost_majority(chain, seen({host(1, 1000)}), true)
+            .empty());  // it has just started and knows no others yet
 }
 
 TEST_CASE("a missing voter is named with its remedy, even if membership has forgotten it", "[node][lives]") {
@@ -163,20 +164,22 @@ TEST_CASE("a missing voter is named with its remedy, even if membership has forg
 TEST_CASE("without a majority, a chain that lost no replica still answers writes", "[node][lives]") {
   const replication::view rest = chain_of({listed(1, 1000)});
   const chain_lives lives = seen({host(1, 1000), host(2, 2000, member_state::left), host(3, 3000, member_state::left)});
-  CHECK_THAT(explain_lost_majority(rest, lives), Catch::Contains("so strong reads are not answered"));
+  CHECK_THAT(explain_lost_majority(rest, lives, true), Catch::Contains("so strong reads are not answered"));
 }
 
 TEST_CASE("a node that reaches no other node of its chain is told to check its own network first", "[node][lives]") {
   const replication::view chain = chain_of({listed(1, 1000), listed(2, 2000), listed(3, 3000)});
   const std::vector<membership::member> others{host(2, 2000, member_state::failed),
                                                host(3, 3000, member_state::failed)};
-  const std::string at_replica = explain_lost_majority(chain, seen(others));
+  const std::string at_replica = explain_lost_majority(chain, seen(others), true);
   CHECK_THAT(at_replica, Catch::StartsWith("this node reaches no other node of its chain") &&
                              Catch::Contains("check the network of this host") && Catch::Contains("artillery recover"));
   std::vector<membership::member> all = others;
   all.push_back(host(1, 1000, member_state::failed));
-  const std::string at_client = explain_lost_majority(chain, chain_lives{all, {id(9), 0}});
+  const std::string at_client = explain_lost_majority(chain, chain_lives{all, {id(9), 0}}, false);
   CHECK_THAT(at_client, Catch::Contains("check the network of this host") && !Catch::Contains("artillery recover"));
+  const std::string at_dropped_copy = explain_lost_majority(chain, chain_lives{all, {id(9), 0}}, true);
+  CHECK_THAT(at_dropped_copy, Catch::Contains("artillery recover") && !Catch::Contains("empty directories"));
 }
 
 TEST_CASE("the role of an earlier process of a node is not that of the present one", "[node][lives]") {

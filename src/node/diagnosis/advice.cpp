@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "node/chain_role.hpp"
 #include "node/diagnosis/chain_health.hpp"
 #include "node/diagnosis/chain_keys.hpp"
 #include "node/diagnosis/log_copies.hpp"
@@ -131,7 +132,7 @@ std::string last_resort(const node_step& step) {
       ". Only if a majority is lost for good" + std::string{step.lives.uses_keys() ? but_not_keys : ""};
   // The directory also has the replicas of the data chains.
   if (step.settings.chains != 0) return condition + ", " + std::string{rebuild_advice};
-  if (!step.facts.replica.has_copy && !step.is_chain_replica())
+  if (!has_copy_to_recover(step.facts.replica))
     return ". This node has no data of the chain: if the chain is lost for good, start it with an empty directory (and "
            "an empty state machine, if any; to continue with its data, call async_adopt in a new cluster)";
   return condition +

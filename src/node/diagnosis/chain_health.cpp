@@ -100,8 +100,8 @@ std::string explain_votes_without_directory(const replication::view& chain, cons
          " of its " + std::to_string(chain.voters.size()) + " voters. " + std::string{directories_remedy};
 }
 
-std::string explain_lost_majority(const replication::view& chain, const chain_lives& lives, bool counts_unseen,
-                                  bool lacks_copy) {
+std::string explain_lost_majority(const replication::view& chain, const chain_lives& lives, bool has_copy,
+                                  bool counts_unseen) {
   const std::vector<node_id> gone = gone_of(needed_nodes(chain), lives, counts_unseen);
   if (gone.empty() || needed_nodes(chain).size() - gone.size() > needed_nodes(chain).size() / 2) return {};
   const std::string unanswered = unanswered_without_majority(chain, lives);
@@ -121,12 +121,10 @@ std::string explain_lost_majority(const replication::view& chain, const chain_li
     std::string text = "this node reaches no other node of its chain, so " + unanswered +
                        " here: check the network of this host. If that works, start " + lives.names_of(gone) +
                        " again, with the same " + verb(gone, "directory", "directories");
-    const bool has_copy = !lacks_copy && std::any_of(chain.replicas.begin(), chain.replicas.end(),
-                                                     [&](const auto& each) { return lives.is_own(each.id.node); });
     if (has_copy)
       text += ". Only if they are lost for good" + std::string{lives.uses_keys() ? but_not_keys : ""} +
               ", run `artillery recover` here (in a program: node::async_recover)";
-    if (!has_copy)
+    else
       text +=
           ". Only if they are lost for good, and no node has a copy of the data, stop these nodes and start them "
           "again with empty directories (and empty state machines, if any; to continue with the data of one, call "

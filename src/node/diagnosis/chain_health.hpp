@@ -23,10 +23,10 @@ inline constexpr std::string_view but_not_keys =
 [[nodiscard]] std::string describe_lost_votes(const replication::view& chain, const chain_lives& lives);
 /// Returns the message for a chain that lost the majority of its voters, or for a node that is cut off from its chain.
 /// Empty if the majority is present, as far as is known.
-/// If `counts_unseen` is set, a voter that membership does not know also counts as missing. `lacks_copy`: this node has
-/// no data, even if the view lists it.
-[[nodiscard]] std::string explain_lost_majority(const replication::view& chain, const chain_lives& lives,
-                                                bool counts_unseen = false, bool lacks_copy = false);
+/// `has_copy`: see `has_copy_to_recover`. If `counts_unseen` is set, a voter that membership does not know also counts
+/// as missing.
+[[nodiscard]] std::string explain_lost_majority(const replication::view& chain, const chain_lives& lives, bool has_copy,
+                                                bool counts_unseen = false);
 
 /// Returns the finding for a node that is a chain of its own while other nodes of its cluster hold data, too.
 [[nodiscard]] std::optional<finding> find_private_chain(const chain_lives& lives);

@@ -140,8 +140,8 @@ void diagnosis::report_lost_majority(const chain_bootstrap& bootstrap, node_step
   // After a restart of all nodes, membership does not know the nodes that were lost before.
   if (!started_at_) started_at_ = step.now;
   const bool counts_unseen = step.has_reached(*started_at_ + wait_logged_after);
-  const bool lacks_copy = !step.facts.replica.has_copy && !step.is_chain_replica();
-  std::string missing = explain_lost_majority(chain, step.lives, counts_unseen, lacks_copy);
+  std::string missing =
+      explain_lost_majority(chain, step.lives, has_copy_to_recover(step.facts.replica), counts_unseen);
   if (!missing.empty()) missing += advise_on_log(step.facts.replica);
   if (missing == lost_majority_) return;
   // Membership forgets failed members after a while. They are missing all the same.

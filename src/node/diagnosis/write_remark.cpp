@@ -4,6 +4,7 @@
 #include <chrono>
 #include <vector>
 
+#include "node/chain_role.hpp"
 #include "node/diagnosis/chain_health.hpp"
 #include "node/diagnosis/chain_keys.hpp"
 #include "node/diagnosis/slow_machines.hpp"
@@ -103,7 +104,7 @@ std::optional<finding> why_no_writes(const write_facts& facts, const chain_lives
   writes.missing = missing_replicas(facts.chain, lives);
   // The voters have to agree on a chain without these replicas.
   if (!writes.missing.empty()) {
-    if (std::string why = explain_lost_majority(facts.chain, lives); !why.empty())
+    if (std::string why = explain_lost_majority(facts.chain, lives, has_copy_to_recover(here)); !why.empty())
       return blame(finding_code::no_majority, std::move(why));
   }
   if (here.stopped && !here.disk_remark.empty()) return blame(finding_code::disk_blocked, here.disk_remark);

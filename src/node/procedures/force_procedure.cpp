@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "node/chain_role.hpp"
 #include "node/diagnosis/advice.hpp"
 #include "node/diagnosis/log_copies.hpp"
 #include "node/module_configs.hpp"
@@ -28,8 +29,8 @@ bool may_lack_key(const force_call& call, const node_step& step) {
 
 bool takes_any_copy(const force_call& call, const node_step& step) noexcept {
   const replication::replica_status& here = step.facts.replica;
-  return call.accepts_older_copy && (here.has_copy || step.is_chain_replica() || call.needs_no_copy) &&
-         !here.disk_failed && !mutant(node_mutation::refuses_older_copy);
+  return call.accepts_older_copy && (has_copy_to_recover(here) || call.needs_no_copy) && !here.disk_failed &&
+         !mutant(node_mutation::refuses_older_copy);
 }
 
 }  // namespace

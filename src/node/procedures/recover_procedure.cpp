@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/deadline.hpp"
+#include "node/chain_role.hpp"
 #include "node/chain_tags.hpp"
 #include "node/life_cycle/copy_policy.hpp"
 
@@ -221,7 +222,7 @@ std::optional<call_result> recover_procedure::advance(recovery& one, node_step& 
       only_restarts && std::ranges::any_of(reports, [](const auto& each) { return each.second.epoch != 0; });
   if (!report.fuller_copy.is_none() && report.kind != recovery_kind::keep && !is_in_use)
     return call_result{.error = errc::stale_epoch, .recovery = std::move(report)};
-  if (report.kind == recovery_kind::force && !step.facts.replica.has_copy && !step.is_chain_replica())
+  if (report.kind == recovery_kind::force && !has_copy_to_recover(step.facts.replica))
     return result_of_recovery(errc::not_serving, std::move(report));
   report.explanation = describe_step(report.kind, step, parts);
   if (!one.asked.how.is_confirmed) return call_result{.recovery = std::move(report)};
