@@ -25,7 +25,8 @@ constexpr std::size_t reporting_nodes_max = 256;
 
 void peer_reports::flush(const machine_report& own, const log_step& step) {
   for (auto& [node, each] : peers_) {
-    if (each.is_replica || each.is_receiver) ask(each, own, step);
+    if (each.fetches != own.offers) each.fetches.reset();
+    if (each.is_replica || (each.fetches && !is_replica_)) ask(each, own, step);
   }
 }
 
@@ -45,8 +46,8 @@ void peer_reports::follow_view(const log_step& step) {
     const bool is_silent = step.is_due(each.heard_at + report_lifetime);
     if (is_silent && each.report.state != machine_state::absent) each.report = {};
     if (is_silent) each.is_new = false;
-    if (each.is_receiver && step.is_due(each.heard_at + transfer_wait_max(step.setup))) each.is_receiver = false;
-    at = is_silent && !each.is_replica && !each.is_receiver ? peers_.erase(at) : std::next(at);
+    if (each.fetches && step.is_due(each.heard_at + transfer_wait_max(step.setup))) each.fetches.reset();
+    at = is_silent && !each.is_replica && !each.fetches ? peers_.erase(at) : std::next(at);
   }
   if (step.setup.is_follower) check_contact(step.chain);
 }
@@ -88,8 +89,8 @@ void peer_reports::note(const machine_report& report, const machine_report& own,
   if (!known.is_replica) known.who = report.self;
   known.heard_at = now;
   known.is_new = false;
-  if (report.checked_in != 0)
-    known.is_receiver = !is_replica_ && own.offers.index != 0 && report.receives == own.offers;
+  if (report.checked_in != 0) known.fetches.reset();
+  if (report.receives.index != 0 && !report.is_follower) known.fetches = report.receives;
   const term_report before = known.report.term;
   known.report = report;
   // A request may overtake a reply, and a hand-over waits for this part.

@@ -77,8 +77,8 @@ private:
     member who;
     time_point heard_at;
     bool is_replica = false;
-    /// It has a part of this spare's snapshot. After a restart it knows only the replicas, so this node makes contact.
-    bool is_receiver = false;
+    /// Set while it has a part of this node's snapshot. After a restart it knows only replicas, so a spare calls it.
+    std::optional<snapshot_tag> fetches{};
     bool is_new = true;  // it has not answered yet, but still may
     machine_report report{};
     ticket call = 0;
