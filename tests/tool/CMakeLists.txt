@@ -96,7 +96,7 @@ endif()
 
 if(ARTILLERY_PYTHON)
   foreach(subject IN ITEMS objects operation backups lost_chain cloned_directory bad_input one_chain engine unreachable_etcd etcd
-      full_etcd health no_chain)
+      full_etcd health no_chain stray_backup)
     add_test(NAME "tool: many chains, ${subject}"
       COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/chains_test.py" ${subject} $<TARGET_FILE:artillery>
         $<TARGET_EXISTS:artillery_rocksdb_store> $<TARGET_EXISTS:artillery_etcd>
@@ -104,6 +104,7 @@ if(ARTILLERY_PYTHON)
     set_tests_properties("tool: many chains, ${subject}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 180 LABELS tool)
   endforeach()
   set_property(TEST "tool: many chains, lost_chain" "tool: many chains, bad_input" "tool: many chains, etcd"
+    "tool: many chains, stray_backup"
     "tool: many chains, full_etcd" "tool: many chains, health"
     APPEND PROPERTY LABELS system)
 endif()

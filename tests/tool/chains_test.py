@@ -240,6 +240,24 @@ def lost_chain():
     check(set() < set(keys_at(b)) < set(keys), "only the objects of that chain are lost")
 
 
+def stray_backup():
+    many = ["--chains", "4"]
+    a, b, c = found_cluster(*many)
+    keys = fill(a)
+    text_of(a, "can-stop", "--wait", *WAIT)
+    text_of(a, "backup", f"{cluster.folder}/backup", "--all")
+    run(artillery, "restore", f"{cluster.folder}/backup", "--dir", f"{cluster.folder}/stray")
+    stray = start("stray", *many)
+    shows(a, "was restored from a backup")
+    b.kill()
+    c.kill()
+    shows(a, "no majority")
+    refuses(a, ["recover", "--yes", *WAIT], 1, "no part of this cluster: stray", "Nothing was changed")
+    text_of(stray, "leave", "--force")
+    text_of(a, "recover", "--yes", *WAIT)
+    check(keys_at(a) == keys, "the recovery continues with the cluster's own copies")
+
+
 def cloned_directory():
     many = ["--chains", "2"]
     a, b, _ = found_cluster(*many)
@@ -454,5 +472,5 @@ def no_chain():
 
 
 with HttpCluster(artillery) as cluster:
-    {each.__name__: each for each in (objects, operation, backups, lost_chain, bad_input, one_chain, engine,
+    {each.__name__: each for each in (objects, operation, backups, lost_chain, bad_input, one_chain, engine, stray_backup,
                                       cloned_directory, unreachable_etcd, etcd, full_etcd, health, no_chain)}[subject]()

@@ -107,6 +107,7 @@ std::optional<rebuild_objection> rebuild_call::decide(const census& found, const
   auto objection = find_rival(found, hosts, at.settings.id);
   if (!objection) objection = objection_to_nodes(found, hosts, at.settings);
   if (!objection && lost_table_ == 0) objection = objection_to_loss(found, how_, at);
+  if (!objection) objection = objection_to_backups(found, hosts);
   if (objection) return objection;
   const rebuild_plan plan = plan_rebuild(found, former, hosts, drawn_, at);
   if (!plan.report.problem.empty()) return {{errc::not_serving, plan.report.problem, rebuild_objection::retry::never}};

@@ -156,6 +156,19 @@ std::optional<rebuild_objection> objection_to_loss(const census& found, const re
            retry::never}};
 }
 
+std::optional<rebuild_objection> objection_to_backups(const census& found, const host_list& hosts) {
+  std::set<node_id> restored;
+  for (const auto& [id, node] : found.nodes) {
+    const host_list::host* const host = hosts.find(id);
+    if (node.cluster == 0 && host != nullptr && host->tag.backup != 0) restored.insert(id);
+  }
+  if (restored.empty()) return std::nullopt;
+  return {{errc::table_mismatch,
+           "these nodes were restored from a backup, and are no part of this cluster: " + name_nodes(restored, hosts) +
+               ". Stop them, and try again. To use the backup instead, restore it into a new cluster",
+           retry::never}};
+}
+
 std::string name_nodes(const std::set<node_id>& nodes, const host_list& hosts) {
   constexpr std::size_t named_max = 16;
   std::string names;

@@ -43,6 +43,8 @@ struct rebuild_objection {
 /// Checks that the table is lost. Call it before any node is halted for the rebuild.
 [[nodiscard]] std::optional<rebuild_objection> objection_to_loss(const census& found, const rebuild_options& how,
                                                                  const step& at);
+/// Checks that no node holds an unused backup. Such a node never joins a rebuilt table, so no chain may wait for it.
+[[nodiscard]] std::optional<rebuild_objection> objection_to_backups(const census& found, const host_list& hosts);
 /// Returns the first few names.
 [[nodiscard]] std::string name_nodes(const std::set<node_id>& nodes, const host_list& hosts);
 
