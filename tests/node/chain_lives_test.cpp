@@ -158,7 +158,7 @@ TEST_CASE("a missing voter is named with its remedy, even if membership has forg
   chain.replicas = {listed(1, 1000), listed(2, 2000), listed(4, 4000)};  // another node has replaced the replica only
   CHECK_THAT(why_not_to_stop(chain, 3, seen({host(1, 1000), host(2, 2000), host(4, 4000)})),
              Catch::Contains("2 of its 3 voters") && Catch::Contains("00000000 has left or failed") &&
-                 Catch::Contains("artillery chain replace"));
+                 Catch::Contains("artillery drain"));
 }
 
 TEST_CASE("without a majority, a chain that lost no replica still answers writes", "[node][lives]") {

@@ -213,8 +213,8 @@ std::string why_not_to_stop(const replication::view& chain, std::size_t wanted, 
          " voters, and no more than " + std::to_string(voting) + (voting == 1 ? " is" : " are") + " available" +
          describe_lost_votes(chain, lives) +
          (voters_away(chain, lives, true).empty() ? ""
-                                                  : ". If it will not return, start another node, and wait for "
-                                                    "`replace_after` or run artillery chain replace") +
+                                                  : ". If it will not return, start another node. If the vote does not "
+                                                    "move there, run artillery drain NODE") +
          (voters_away(chain, lives, false).empty() ? "" : ". " + std::string{directories_remedy});
 }
 

@@ -248,9 +248,12 @@ void examine_drained(const examined_node& node, const finding_sink& found) {
   std::vector<node_id> present = node.lives.others();
   present.push_back(node.settings.id);
   for (const node_id& each : present) {
-    if (!voter_roll{node.chain, node.facts, node.lives}.is_dismissed(each)) continue;
-    found.about(each).add(finding_code::node_drained,
-                          node.lives.name_of(each) + " is drained or was removed, so it gets no replica and no vote",
+    const voter_roll roll{node.chain, node.facts, node.lives};
+    if (!roll.is_dismissed(each)) continue;
+    const char* const cause = node.settings.chains != 0 && !roll.is_drained(each)
+                                  ? " was removed from the root, so it gets no vote, and only replicas of data chains"
+                                  : " is drained or was removed, so it gets no replica and no vote";
+    found.about(each).add(finding_code::node_drained, node.lives.name_of(each) + cause,
                           "To admit it again, run `artillery drain " + to_short_string(each) + " --undo`");
   }
 }
