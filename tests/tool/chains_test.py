@@ -472,5 +472,6 @@ def no_chain():
 
 
 with HttpCluster(artillery) as cluster:
-    {each.__name__: each for each in (objects, operation, backups, lost_chain, bad_input, one_chain, engine, stray_backup,
-                                      cloned_directory, unreachable_etcd, etcd, full_etcd, health, no_chain)}[subject]()
+    {each.__name__: each for each in (objects, operation, backups, lost_chain, bad_input, one_chain, engine,
+                                      cloned_directory, unreachable_etcd, etcd, full_etcd, health, no_chain,
+                                      stray_backup)}[subject]()
