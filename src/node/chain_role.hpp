@@ -21,9 +21,13 @@ namespace artillery::detail {
   return own + 1 == all.end() ? role::tail : role::middle;
 }
 
+[[nodiscard]] inline bool is_replica_role(replication::role role) noexcept {
+  return role != replication::role::none && role != replication::role::learner;
+}
+
 /// Whether a recovery can continue the chain at this replica. The view need not list it any more.
 [[nodiscard]] inline bool has_copy_to_recover(const replication::replica_status& here) noexcept {
-  return here.has_copy || (here.role != replication::role::none && here.role != replication::role::learner);
+  return here.has_copy || is_replica_role(here.role);
 }
 
 }  // namespace artillery::detail

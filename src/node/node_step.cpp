@@ -23,7 +23,7 @@ const replication::view& node_step::newest_view() const noexcept {
 }
 
 bool node_step::is_chain_replica() const noexcept {
-  return facts.replica.role != replication::role::none && facts.replica.role != replication::role::learner;
+  return is_replica_role(facts.replica.role);
 }
 
 bool node_step::has_restarted() const noexcept {

@@ -149,8 +149,8 @@ TEST_CASE("a lost majority of voters is reported together with the repair comman
   CHECK_THAT(told(member_state::left, member_state::left),
              Catch::StartsWith("no majority") && Catch::Contains("so writes and strong reads") &&
                  Catch::Contains("have left or failed") && Catch::Contains("artillery recover"));
-  CHECK(explain_lost_majority(chain, seen({host(1, 1000)}), true)
-            .empty());  // it has just started and knows no others yet
+  // It has just started, and knows no others yet.
+  CHECK(explain_lost_majority(chain, seen({host(1, 1000)}), true).empty());
 }
 
 TEST_CASE("a missing voter is named with its remedy, even if membership has forgotten it", "[node][lives]") {

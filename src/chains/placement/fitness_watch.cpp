@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <chrono>
 
+#include "node/chain_role.hpp"
+
 namespace artillery::chains {
 
 namespace {
@@ -11,7 +13,7 @@ host_fitness fitness_of(const replication::replica_status& here) noexcept {
   const bool is_starting = here.view.epoch == 0 || here.is_passive;
   const bool has_trouble = here.is_storage_blocked() || here.disk.is_slow || !here.memory_remark.empty();
   if (is_starting || !has_trouble) return host_fitness::fit;
-  const bool serves = here.role != replication::role::none && here.role != replication::role::learner;
+  const bool serves = detail::is_replica_role(here.role);
   return serves ? host_fitness::unfit : host_fitness::cannot_join;
 }
 

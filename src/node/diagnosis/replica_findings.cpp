@@ -79,7 +79,7 @@ void examine_releases(const examined_replica& own, const peer_lookup& peers, con
   std::vector<std::string> names;
   for (const replication::replica_id& each : own.status.without_storage) {
     const replication::role role = role_in(chain, each);
-    const bool is_replica = role != replication::role::none && role != replication::role::learner;
+    const bool is_replica = is_replica_role(role);
     if (peers.is_present(each.node) && is_replica == is_in_memory) names.push_back(peers.name_of(each.node));
   }
   if (names.empty()) return;

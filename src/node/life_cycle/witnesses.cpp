@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/codec/cursor.hpp"
+#include "node/chain_role.hpp"
 #include "node/mutant.hpp"
 
 namespace artillery::detail {
@@ -66,8 +67,7 @@ std::optional<witness_message> decode_witness_message(std::string_view text) {
 
 bool serves_chain(const witness_step& step, std::uint64_t chain) {
   return std::ranges::any_of(step.replicas, [chain](const replication::replica_status* own) {
-    return own->chain == chain && !own->disk_failed && !own->is_storage_blocked() &&
-           own->role != replication::role::none && own->role != replication::role::learner;
+    return own->chain == chain && !own->disk_failed && !own->is_storage_blocked() && is_replica_role(own->role);
   });
 }
 

@@ -129,7 +129,7 @@ void formation::follow_register(const node_step& step) {
   const replication::replica_status& here = step.facts.replica;
   if (votes.voted_genesis != 0) bootstrap_.voted(votes.voted_genesis, step.now);
   const replication::role listed = role_in(here.view, here.self);
-  const bool is_replica = listed != replication::role::none && listed != replication::role::learner;
+  const bool is_replica = is_replica_role(listed);
   const bool has_returned = bootstrap_.earlier() == earlier_chain{votes.genesis, true};
   if (votes.genesis == 0 || (votes.epoch == 0 && !is_replica && !has_returned)) return;
   bootstrap_.belong(votes.genesis, step.now);

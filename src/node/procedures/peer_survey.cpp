@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/chain_role.hpp"
 #include "node/diagnosis/log_copies.hpp"
 #include "node/diagnosis/pending_changes.hpp"
 #include "node/life_cycle/copy_policy.hpp"
@@ -128,7 +129,7 @@ std::optional<bytes> answer_survey(std::string_view payload, const node_step& st
 std::optional<std::string> answer_on_copy(std::string_view payload, const replication::replica_status& here) {
   if (here.last == 0 && payload != peer_survey::absence_question) return std::nullopt;
   if (!here.disk_remark.empty()) return "none 0";
-  const bool is_serving = here.role != replication::role::none && here.role != replication::role::learner;
+  const bool is_serving = is_replica_role(here.role);
   if (here.last == 0 && !is_serving) return "none " + std::to_string(here.view.epoch);
   return std::to_string(here.commit) + ' ' + std::to_string(here.last) +
          (payload == peer_survey::position_question ? '@' + std::to_string(here.last_epoch) : "") +

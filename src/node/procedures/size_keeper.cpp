@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "node/chain_role.hpp"
 #include "node/mutant.hpp"
 
 namespace artillery::detail {
@@ -16,7 +17,7 @@ constexpr duration outsider_write_back_delay = std::chrono::seconds{5};
 }  // namespace
 
 const replication::chain_size& newest_size(const replication::chain_size& known, const node_facts& facts) noexcept {
-  const bool serves = facts.replica.role != replication::role::none && facts.replica.role != replication::role::learner;
+  const bool serves = is_replica_role(facts.replica.role);
   const bool has_client = facts.client_view.epoch != 0;
   const replication::chain_size& other =
       has_client && facts.client.size.serial >= known.serial ? facts.client.size : known;
