@@ -299,7 +299,7 @@ TEST_CASE("a finished replacement can be repeated, also if neither node votes", 
   CHECK_FALSE(a.out.results.at(0).error);
 }
 
-TEST_CASE("the tail serves only current requests of the chain's nodes", "[node][voters]") {
+TEST_CASE("the tail serves only current requests of members", "[node][voters]") {
   voting_node a{"bca", "abc"};
   const auto serves = [&](char from, const std::string& text) {
     membership::message request;
@@ -310,7 +310,8 @@ TEST_CASE("the tail serves only current requests of the chain's nodes", "[node][
     return a.find<action::change_view>() != nullptr;
   };
   CHECK(serves('b', "1 add " + to_string(id('e'))));
-  CHECK_FALSE(serves('f', "1 add " + to_string(id('e'))));
+  CHECK(serves('f', "1 add " + to_string(id('e'))));
+  CHECK_FALSE(serves('z', "1 add " + to_string(id('e'))));
   CHECK_FALSE(serves('b', "0 add " + to_string(id('e'))));
   CHECK_FALSE(serves('b', "1 add"));
 }

@@ -44,11 +44,17 @@ struct life_scene {
   std::ptrdiff_t drain(const std::vector<std::size_t>& some) {
     std::vector<std::error_code> errors;
     for (const std::size_t each : some) {
-      machines[each].process->drain(machines[each].directory.id,
+      machines[each].process->drain(machines[each].directory.id, {},
                                     [&errors](const detail::call_result& result) { errors.push_back(result.error); });
     }
     REQUIRE(where.run_until([&] { return errors.size() == some.size(); }, 30s));
     return std::ranges::count(errors, std::error_code{});
+  }
+  std::error_code drain_at(machine& caller, const node_id& which, const drain_options& how) {
+    std::optional<std::error_code> error;
+    caller.process->drain(which, how, [&error](const detail::call_result& result) { error = result.error; });
+    REQUIRE(where.run_until([&] { return error.has_value(); }, 30s));
+    return error.value();
   }
 
   world where{1};
@@ -62,6 +68,40 @@ TEST_CASE("of two simultaneous drains with one successor, one is refused", "[lif
   life_scene scene{4};
   CHECK(scene.drain({0, 1}) == 1);
   CHECK(scene.checks.await_rest(3));
+}
+
+TEST_CASE("a client drains a replica, and admits it again", "[life]") {
+  life_scene scene{5};
+  machine& client = scene.machines.back();
+  scene.cluster.stop(client);
+  scene.cluster.lose_directory(client);
+  client.config.expect = 0;
+  scene.cluster.start(client);
+  REQUIRE(scene.checks.await_service("N5", 10s));
+  const node_id replica = scene.cluster.checks().newest_view().replicas.at(GENERATE(0U, 2U)).id.node;
+
+  CHECK(scene.drain_at(client, client.directory.id, {}) == errc::unknown_member);
+  machine& spare = scene.machines[3];
+  spare.speaks_0_4 = true;
+  CHECK(scene.drain_at(client, replica, {}) == errc::unsupported_version);
+  CHECK(scene.checks.await_rest(3));
+  spare.speaks_0_4 = false;
+
+  CHECK_FALSE(scene.drain_at(client, replica, {}));
+  CHECK(scene.checks.await_rest(3));
+  CHECK(scene.cluster.checks().newest_view().kept_out == std::vector{replica});
+  CHECK_FALSE(scene.drain_at(client, replica, {.undo = true}));
+  CHECK(scene.cluster.checks().newest_view().kept_out.empty());
+}
+
+TEST_CASE("a stopped node can be drained after a spare has taken its place", "[life]") {
+  life_scene scene{4};
+  machine& gone = scene.machines[2];
+  scene.cluster.stop(gone);
+  REQUIRE(scene.checks.await_rest(3));
+  CHECK_FALSE(scene.drain_at(scene.machines[0], gone.directory.id, {}));
+  CHECK(scene.cluster.checks().newest_view().kept_out == std::vector{gone.directory.id});
+  CHECK(scene.drain_at(scene.machines[0], node_id{7, 7}, {}) == errc::unknown_member);
 }
 
 TEST_CASE("a cluster can drain more hosts than a view has room for", "[life]") {

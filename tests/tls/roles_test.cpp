@@ -170,6 +170,8 @@ TEST_CASE("each role can do the operations that it allows, and no others", "[tls
   });
   row("force a chain", {errc::has_quorum, no_replica, ended, ended},
       [&](any_handler done) { caller.async_force_chain(done); });
+  row("undo a drain", {yes, no_replica, ended, ended},
+      [&](any_handler done) { own.async_drain(first, {.undo = true}, done); });
   const node_id gone = at.chain.back()->node->self().id;
   REQUIRE_FALSE(at.error_of([&](any_handler done) {
     at.first().async_change_chain(replication::view_change::remove(gone), call_options{20s}, done);

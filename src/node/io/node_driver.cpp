@@ -420,6 +420,10 @@ void node_impl::force_chain(const force_options& how, completion<force_signature
 void node_impl::drain(const node_id& which, const drain_options& how, completion<drain_signature> when_over) {
   if (how.timeout <= duration{0}) return when_over(errc::invalid_argument, std::string{invalid_timeout_remark});
   const auto begin = [which, how](node_impl& self, call_id call) {
+    const node_config& config = self.modules_.config;
+    if (std::string role = replication::embedding::objection_to_voting(config.keys.get(), config.cluster);
+        !role.empty())
+      return static_cast<void>(self.text_calls_.complete(call, errc::not_serving, role + ". Drain at another node"));
     if (self.modules_.chains == nullptr) return self.core_->drain(call, which, how, clock::now());
     self.modules_.chains->drain(which, how, [&self, call, which, how](std::error_code error, std::string problem) {
       if (error || !how.undo) return static_cast<void>(self.text_calls_.complete(call, error, std::move(problem)));

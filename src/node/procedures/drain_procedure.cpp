@@ -29,22 +29,21 @@ void drain_procedure::on_reply(const node_reply& reply) {
 }
 
 void drain_procedure::update(node_step& step, bool is_serving) {
-  const bool has_chain =
-      is_serving && step.settings.has_replica() && !step.facts.is_private && !step.newest_view().replicas.empty();
+  const bool has_chain = is_serving && !step.facts.is_private && !step.newest_view().replicas.empty();
   for (drain& each : std::exchange(drains_, {})) {
     auto result = has_chain ? advance(each, step)
                             : call_result{.error = errc::not_serving,
-                                          .text =
-                                              "this node is no replica or spare of a shared chain: repeat the call at "
-                                              "a replica, or see the status here"};
+                                          .text = "this node reaches no shared chain: see its status"};
     // With many chains, only the table has drains. But `chain remove` and release 0.4 keep nodes out of the root.
     if (step.settings.chains != 0 && std::ranges::count(step.newest_view().kept_out, each.node) == 0)
       result = call_result{};
     if (!result && step.has_reached(each.until)) {
-      result = {.error = errc::timed_out,
-                .text = "the drain of " + step.lives.name_of(each.node) +
-                        " is not finished: its successor still copies, or no majority of the voters answers. Keep the "
-                        "node running, and repeat the call"};
+      result = {
+          .error = errc::timed_out,
+          .text = "the drain of " + step.lives.name_of(each.node) +
+                  (each.undoes ? " is not undone yet: the chain does not answer. See the status, and repeat the call"
+                               : " is not finished: its successor still copies, or no majority of the voters answers. "
+                                 "Keep the node running, and repeat the call")};
     }
     if (!result) {
       drains_.push_back(std::move(each));
@@ -59,19 +58,26 @@ std::optional<call_result> drain_procedure::advance(drain& one, node_step& step)
   const replication::view& chain = step.newest_view();
   const bool is_drained = std::ranges::count(chain.kept_out, one.node) != 0;
   if (is_drained != one.undoes) return call_result{};
-  if (!is_drained && !step.lives.is_present(one.node) && std::ranges::count(nodes_in_view(chain), one.node) == 0)
+  const bool is_member = std::ranges::count(step.facts.members, one.node, &membership::member::id) != 0;
+  const bool may_host = step.lives.is_own(one.node) ? step.settings.has_replica() : is_member;
+  if (!is_drained && !may_host && std::ranges::count(nodes_in_view(chain), one.node) == 0)
     return call_result{.error = errc::unknown_member,
                        .text = step.lives.name_of(one.node) + " has no part in the chain"};
   if (auto fresh = one.survey.poll(step.lives.others(), {ticket::owner::drain, one.call}, step))
     one.reports = std::move(fresh);
   if (!one.reports) return std::nullopt;
-  if (!one.undoes) return release(one, *one.reports, step);
-  const auto tail = one.reports->find(chain.replicas.back().id.node);
-  if (!step.is_chain_replica() && tail != one.reports->end() && tail->second.runs != peer_report::release::current)
+  // An older tail ignores requests to readmit a node, and those of clients. In a drain, any node may become the tail.
+  const auto older = std::ranges::find_if(*one.reports, [&](const auto& each) {
+    if (each.second.runs == peer_report::release::current) return false;
+    if (one.undoes) return !step.is_chain_replica() && each.first == chain.replicas.back().id.node;
+    return !step.settings.has_replica();
+  });
+  if (older != one.reports->end())
     return call_result{.error = errc::unsupported_version,
-                       .text = step.lives.name_of(tail->first) +
-                               " runs an older release: finish the upgrade, or admit the node with `artillery chain "
-                               "add NODE` at that one"};
+                       .text = step.lives.name_of(older->first) + " runs an older release: finish the upgrade, or " +
+                               (one.undoes ? "admit the node with `artillery chain add NODE` at that one"
+                                           : "repeat the call at an upgraded replica or spare")};
+  if (!one.undoes) return release(one, *one.reports, step);
   request(one, replication::view_change::readmit(one.node), step);
   return std::nullopt;
 }

@@ -49,10 +49,7 @@ void admit_successor(const std::vector<node_id>& successors, time_point& next_at
 
 void serve_tail_request(const membership::message& request, node_step& step) {
   const replication::replica_status& here = step.facts.replica;
-  const node_id& from = request.origin;
-  const bool takes_part = lists_node(here.view.replicas, from) || lists_node(here.view.learners, from) ||
-                          lists_node(here.view.voters, from) || lists_node(here.candidates, from);
-  if (!step.is_chain_replica() || !takes_part) return;
+  if (!step.is_chain_replica() || !step.lives.is_present(request.origin)) return;
   const std::string_view text = request.payload.text();
   const auto node = parse_node_id(text.substr(text.rfind(' ') + 1));
   if (!node) return;

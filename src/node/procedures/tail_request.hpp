@@ -17,7 +17,7 @@ void request_change(replication::view_change what, node_step& step);
 /// Has one of these nodes admitted beyond the chain's size, unless the chain admits nodes by itself, or one of them has
 /// joined already. `next_at` paces the requests.
 void admit_successor(const std::vector<node_id>& successors, time_point& next_at, node_step& step);
-/// Ignores senders that have no part in the chain and do not ask to join it, such as clients.
+/// Serves any member that names the current epoch. The sender checks whether its certificate allows the request.
 void serve_tail_request(const membership::message& request, node_step& step);
 
 }  // namespace artillery::detail

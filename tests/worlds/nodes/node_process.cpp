@@ -229,8 +229,8 @@ void node_process::recover(result_handler done) {
   update_soon();
 }
 
-void node_process::drain(const node_id& which, result_handler done) {
-  core_.drain(expect_result(std::move(done)), which, {}, modules_.now());
+void node_process::drain(const node_id& which, const drain_options& how, result_handler done) {
+  core_.drain(expect_result(std::move(done)), which, how, modules_.now());
   update_soon();
 }
 

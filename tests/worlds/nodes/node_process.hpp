@@ -61,7 +61,7 @@ public:
   void resize(std::size_t size, const resize_options& how, result_handler done);
   void restart_chain(result_handler done);
   void recover(result_handler done);
-  void drain(const node_id& which, result_handler done);
+  void drain(const node_id& which, const drain_options& how, result_handler done);
   void revive_root();
   [[nodiscard]] const detail::root_state& root() const noexcept { return core_.root(); }
 
