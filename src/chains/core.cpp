@@ -8,6 +8,7 @@
 #include "artillery/replication/slots.hpp"
 #include "chains/mutant.hpp"
 #include "chains/pending_changes.hpp"
+#include "chains/reports.hpp"
 #include "node/diagnosis/status_texts.hpp"
 #include "node/peer_hints.hpp"
 #include "node/root_tags.hpp"

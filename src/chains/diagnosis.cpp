@@ -6,9 +6,7 @@
 #include <utility>
 
 #include "artillery/replication/slots.hpp"
-#include "base/codec/cursor.hpp"
 #include "chains/fuller_copy.hpp"
-#include "chains/mutant.hpp"
 #include "chains/pending_changes.hpp"
 #include "chains/placement/placement.hpp"
 #include "chains/placement/planner.hpp"
@@ -273,71 +271,6 @@ void warn_of_placement(const settings& own, const placement& loads, status& into
 }
 
 }  // namespace
-
-// --- the survey ---
-
-node_report report_of(const facts& here) {
-  node_report report;
-  for (const auto& [chain, own] : here.replicas) {
-    const replication::replica_status& now = own.status;
-    const bool is_replica = now.role != replication::role::none && now.role != replication::role::learner;
-    const bool has_copy = now.has_copy && (is_replica || !mutant(chains_mutation::hides_dropped_copy));
-    const bool is_listed_on_disk =
-        now.view.storage == replication::storage_mode::disk && replication::is_replica(now.view, now.self);
-    report.push_back({chain,
-                      is_replica ? now.view.epoch : 0,
-                      {own.objects, now.memory_bytes, now.disk.log_bytes + own.engine_bytes},
-                      !own.failure.empty(),
-                      own.failure.empty() && now.view.epoch == 0,
-                      has_copy ? replication::version{now.last_epoch, now.last} : replication::version{},
-                      is_replica && now.is_storage_blocked(),
-                      is_listed_on_disk && now.is_passive && own.failure.empty() && !now.is_storage_blocked()});
-  }
-  return report;
-}
-
-bytes encode_report(const node_report& report) {
-  std::vector<std::byte> encoded;
-  detail::writer out{encoded};
-  out.put_varint(report.size());
-  for (const replica_report& each : report) {
-    out.put_varint(each.chain).put_varint(each.epoch).put(static_cast<std::uint8_t>(each.has_failed));
-    out.put_varint(each.usage.objects).put_varint(each.usage.memory_bytes).put_varint(each.usage.disk_bytes);
-  }
-  for (const replica_report& each : report) {
-    const replication::version last = each.last.value_or(replication::version{});
-    out.put(static_cast<std::uint8_t>(each.is_reading)).put_varint(last.epoch).put_varint(last.seq);
-    out.put(static_cast<std::uint8_t>(each.is_disk_blocked));
-  }
-  for (const replica_report& each : report) out.put(static_cast<std::uint8_t>(each.is_returning));
-  return bytes::copy(encoded);
-}
-
-/// An answer of 0.3 ends after the first list, and one of 0.4 after the second. Later releases may append more.
-std::optional<node_report> decode_report(bytes_view in) {
-  detail::reader body{in};
-  node_report report(body.take_count(replication::chains_max, 6));
-  for (replica_report& each : report) {
-    each.chain = static_cast<std::size_t>(body.take_varint());
-    each.epoch = body.take_varint();
-    each.has_failed = body.take<bool>();
-    for (std::uint64_t* figure : {&each.usage.objects, &each.usage.memory_bytes, &each.usage.disk_bytes})
-      *figure = body.take_varint();
-  }
-  if (body.left() != 0) {
-    for (replica_report& each : report) {
-      each.is_reading = body.take<bool>();
-      each.last = replication::version{body.take_varint(), body.take_varint()};
-      each.is_disk_blocked = body.take<bool>();
-    }
-  }
-  if (body.left() != 0) {
-    for (replica_report& each : report) each.is_returning = body.take<bool>();
-  }
-  return body.failed() ? std::nullopt : std::optional{std::move(report)};
-}
-
-// --- the status ---
 
 std::size_t fewest_copies(const settings& own, const table_rows& table, const host_list& hosts) noexcept {
   std::size_t fewest = copies_of(table.view_of(0), own, hosts);

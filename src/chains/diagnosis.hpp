@@ -1,10 +1,8 @@
 #pragma once
 
 #include <cstddef>
-#include <optional>
 #include <set>
 #include <string>
-#include <string_view>
 
 #include "chains/placement/host_list.hpp"
 #include "chains/step.hpp"
@@ -13,13 +11,6 @@
 // The state of the chains, for operators.
 
 namespace artillery::chains {
-
-/// Every node with many chains answers a query on this topic with `encode_report`.
-inline constexpr std::string_view survey_topic = "artillery.chains";
-
-[[nodiscard]] node_report report_of(const facts& here);
-[[nodiscard]] bytes encode_report(const node_report& report);
-[[nodiscard]] std::optional<node_report> decode_report(bytes_view in);
 
 /// Returns the lowest `chain_status::copies` of `status_of` without a survey.
 [[nodiscard]] std::size_t fewest_copies(const settings& own, const table_rows& table, const host_list& hosts) noexcept;

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "chains/rebuild/inventory.hpp"
+#include "chains/reports.hpp"
 
 namespace artillery::chains {
 
@@ -20,12 +21,14 @@ replica_report report_from(const node_id& node, std::size_t chain, const survey_
 /// A node that cannot report its copy may have the best one.
 std::optional<held_copy> fuller_than(const replica_report& own, std::size_t chain, const node_id& self,
                                      const survey_answers& answers, const std::vector<host_status>& hosts) {
-  detail::peer_reports reports{{self, {.last = own.last.value_or(replication::version{})}}};
+  detail::peer_reports reports = surveyed_reports(chain, answers);
+  std::erase_if(reports,
+                [&](const auto& each) { return std::ranges::count(hosts, each.first, &host_status::id) == 0; });
+  reports[self] = {.last = own.last.value_or(replication::version{})};
   std::optional<held_copy> unranked;
   for (const host_status& each : hosts) {
     if (each.id == self || (!each.is_present && !each.has_answered)) continue;
     const replica_report other = report_from(each.id, chain, answers);
-    if (other.last) reports[each.id] = {.last = *other.last, .commit = other.last->seq};
     if (!each.has_answered || other.is_reading || other.has_failed || (!other.last && other.usage.objects != 0))
       unranked = unranked.value_or(held_copy{each.id});
   }

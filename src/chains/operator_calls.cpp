@@ -6,6 +6,7 @@
 #include "artillery/error.hpp"
 #include "chains/pending_changes.hpp"
 #include "chains/placement/planner.hpp"
+#include "chains/reports.hpp"
 #include "chains/resize_checks.hpp"
 #include "chains/table/table_writes.hpp"
 #include "node/diagnosis/findings.hpp"
@@ -88,10 +89,7 @@ void operator_calls::on_answers(call_id call, std::error_code error, const std::
   const auto open = calls_.find(call);
   if (open == calls_.end()) return;
   open->second.error = error;
-  survey_answers& all = open->second.answers.emplace();
-  for (const membership::answer& each : answers) {
-    if (auto report = decode_report(each.payload)) all[each.from] = *std::move(report);
-  }
+  open->second.answers = decode_answers(answers);
 }
 
 std::optional<call_result> operator_calls::drain(call_id call, open_call& open, const table_copy& copy,

@@ -168,7 +168,7 @@ using any_action =
                  action::retire, action::change_view, action::hint, action::move_replicas, action::set_route,
                  action::set_tag, action::ask_members, action::answer_query, action::set_copies>;
 
-/// The end of a user's call.
+/// A row of the answer to a survey. The copy policy takes it through `surveyed_reports`.
 struct replica_report {
   std::size_t chain = 0;
   std::uint64_t epoch = 0;  ///< in which it is a replica; 0: none
@@ -183,6 +183,7 @@ struct replica_report {
 using node_report = std::vector<replica_report>;
 using survey_answers = std::map<node_id, node_report>;
 
+/// The end of a user's call.
 struct call_result {
   call_id call = 0;
   std::error_code error{};

@@ -2,7 +2,7 @@
 set(world "${PROJECT_SOURCE_DIR}/tests/worlds/chains")
 set(fleet "${world}/ideal_fleet.cpp" "${world}/placement_rules.cpp")
 artillery_test(chains_core_tests SOURCES fuller_copy_test.cpp holder_check_test.cpp merged_scan_test.cpp placement_test.cpp rebuild_test.cpp routing_test.cpp table_guard_test.cpp ${fleet}
-  backup_rules_test.cpp halt_test.cpp LINKS chains)
+  backup_rules_test.cpp halt_test.cpp last_healthy_copy_test.cpp LINKS chains)
 
 # Left out under a sanitizer: they repeat the same code very often.
 if(ARTILLERY_SANITIZE)

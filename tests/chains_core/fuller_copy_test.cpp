@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "catch.hpp"
+#include "chains/reports.hpp"
 
 namespace fuller_copy_test {
 

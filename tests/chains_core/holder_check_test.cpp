@@ -1,10 +1,12 @@
 #include "chains/placement/holder_check.hpp"
 
 #include "catch.hpp"
-#include "chains/diagnosis.hpp"
+#include "chains/reports.hpp"
 
-TEST_CASE("a copy may be deleted only when each holder has just answered that it serves", "[chains]") {
+TEST_CASE("a copy may be deleted only when each holder has just answered that it serves, and one is healthy",
+          "[chains]") {
   namespace chains = artillery::chains;
+  const bool is_tail_blocked = GENERATE(false, true);
   const chains::settings own{.id = {1, 1}, .count = 2};
   chains::facts facts{};
   chains::output out{};
@@ -16,6 +18,7 @@ TEST_CASE("a copy may be deleted only when each holder has just answered that it
   view.epoch = 5;
   view.replicas = {{{head, 1}, {}}, {{tail, 1}, {}}};
   const artillery::bytes serves = chains::encode_report({{.chain = 1, .epoch = 5}});
+  const artillery::bytes blocked = chains::encode_report({{.chain = 1, .epoch = 5, .is_disk_blocked = true}});
   const auto last_call = [&out] { return std::get<chains::action::ask_members>(out.actions.back()).call; };
 
   chains::holder_check check;
@@ -26,6 +29,13 @@ TEST_CASE("a copy may be deleted only when each holder has just answered that it
   SECTION("one has restarted") {
     check.on_answers(last_call(), {{head, serves}, {tail, chains::encode_report({{.chain = 1}})}});
   }
+  SECTION("one has failed") {
+    const artillery::bytes failed = chains::encode_report({{.chain = 1, .epoch = 5, .has_failed = true}});
+    check.on_answers(last_call(), {{head, serves}, {tail, failed}});
+  }
+  SECTION("all have a blocked disk or a damaged store") {
+    check.on_answers(last_call(), {{head, blocked}, {tail, blocked}});
+  }
   SECTION("the answers belong to an earlier question") {
     check.on_answers(last_call() - 1, {{head, serves}, {tail, serves}});
   }
@@ -33,7 +43,7 @@ TEST_CASE("a copy may be deleted only when each holder has just answered that it
   CHECK_FALSE(check.poll(1, view, at));
 
   REQUIRE(out.actions.size() == 2);
-  check.on_answers(last_call(), {{head, serves}, {tail, serves}});
+  check.on_answers(last_call(), {{head, serves}, {tail, is_tail_blocked ? blocked : serves}});
   CHECK(check.poll(1, view, at));
 }
 

@@ -3,6 +3,7 @@
 #include "catch.hpp"
 #include "chains/diagnosis.hpp"
 #include "chains/rebuild/rebuild_plan.hpp"
+#include "chains/reports.hpp"
 #include "chains/table/table_guard.hpp"
 #include "worlds/chains/ideal_fleet.hpp"
 

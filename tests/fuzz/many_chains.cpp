@@ -9,6 +9,7 @@
 #include "chains/diagnosis.hpp"
 #include "chains/placement/planner.hpp"
 #include "chains/rebuild/inventory.hpp"
+#include "chains/reports.hpp"
 #include "fuzz/targets.hpp"
 #include "node/diagnosis/finding_codec.hpp"
 #include "node/life_cycle/peer_report.hpp"

@@ -8,6 +8,7 @@
 
 #include "catch.hpp"
 #include "chains/core.hpp"
+#include "chains/reports.hpp"
 #include "worlds/chains/ideal_fleet.hpp"
 
 namespace artillery::health_tests {

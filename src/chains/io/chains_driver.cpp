@@ -12,6 +12,7 @@
 #include "chains/configs.hpp"
 #include "chains/io/root_table.hpp"
 #include "chains/metrics.hpp"
+#include "chains/reports.hpp"
 #include "net/detached_calls.hpp"
 #include "node/chain_role.hpp"
 #include "node/io/part_configs.hpp"

@@ -2,12 +2,13 @@
 
 #include <algorithm>
 #include <chrono>
-#include <map>
 #include <utility>
 
 #include "artillery/error.hpp"
 #include "base/deadline.hpp"
 #include "chains/mutant.hpp"
+#include "chains/reports.hpp"
+#include "node/chain_role.hpp"
 #include "node/life_cycle/copy_policy.hpp"
 
 namespace artillery::chains {
@@ -19,25 +20,6 @@ constexpr duration withdrawal_time_max = std::chrono::seconds{2};
 constexpr duration departure_interval = std::chrono::milliseconds{50};
 /// Time to learn of a view that was proposed before the tail received the notice, and to notify its tail, too.
 constexpr duration departure_notice_time = std::chrono::milliseconds{200};
-
-/// The tags and the table show what `may_release` needs, so no node is asked.
-detail::peer_reports reports_on(std::size_t chain, const replication::view& view, const table_rows& table,
-                                const host_list& hosts) {
-  std::map<node_id, std::size_t> loads;
-  for (const auto& [index, wanted] : table.wanted) {
-    for (const node_id& each : wanted.nodes) loads[each] += index == chain ? 0 : 1;
-  }
-  detail::peer_reports reports;
-  for (const auto& [id, each] : hosts.all()) {
-    if (!each.is_present) continue;
-    const auto row = table.nodes.find(id);
-    const bool is_usable = row != table.nodes.end() ? !row->second.is_draining : each.tag.cluster == table.cluster.id;
-    reports[id] = {.can_host = is_usable && loads[id] < replicas_per_node_max,
-                   .is_sound = true,
-                   .epoch = has_replica_at(view, id) ? view.epoch : 0};
-  }
-  return reports;
-}
 
 /// Whether an exit could make the tail wait for a lease of this node, which is no replica of the view. A learner may be
 /// promoted at any moment. A former replica ends the wait with the handshake in which it compares its data.
@@ -64,12 +46,11 @@ void departure::update(const table_rows& table, const host_list& hosts, bool has
   std::string needed;
   for (const auto& [chain, own] : at.facts.replicas) {
     const replication::replica_status& here = own.status;
-    if (here.role == replication::role::none || here.role == replication::role::learner) {
+    if (!detail::is_replica_role(here.role)) {
       if (own.failure.empty() && may_hold_up_tail(here, hosts)) notifies_until_ = at.now() + departure_notice_time;
       continue;
     }
-    detail::peer_reports reports = reports_on(chain, here.view, table, hosts);
-    reports.try_emplace(at.settings.id);
+    const detail::peer_reports reports = published_reports(chain, here.view, table, hosts, at.settings.id);
     const auto verdict = detail::may_release({at.settings.id, at.settings.replicas_min}, here.view, reports);
     const bool is_last_copy = verdict.holders.empty();
     // Without the table, no node can take the copy. One on a disk returns with this node.
@@ -81,8 +62,8 @@ void departure::update(const table_rows& table, const host_list& hosts, bool has
       released_.insert(chain);
       if (verdict.is_worth_waiting() && !were_released.contains(chain))
         at.log(log_level::warning, "this node leaves chain " + std::to_string(chain) +
-                                       " with fewer replicas than `replicas_min`, so its writes stop. Start this "
-                                       "node again, or wait for another one to join");
+                                       " with fewer healthy replicas than `replicas_min`, so its writes may stop. "
+                                       "Start this node again, or wait for another one to join");
     }
   }
   if (calls_.empty()) return;

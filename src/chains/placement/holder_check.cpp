@@ -1,24 +1,16 @@
 #include "chains/placement/holder_check.hpp"
 
-#include <algorithm>
 #include <utility>
 
-#include "chains/diagnosis.hpp"
+#include "chains/reports.hpp"
+#include "node/life_cycle/copy_policy.hpp"
 
 namespace artillery::chains {
 
 bool holder_check::poll(std::size_t chain, const replication::view& view, step& at) {
   constexpr duration timeout = std::chrono::seconds{2};
   constexpr call_id own_calls = call_id{1} << 63U;  // the calls of users count from 1
-  const std::vector<membership::answer> answers = std::exchange(answers_, {});
-  const auto serves = [&](const replication::member& holder) {
-    const auto answer = std::ranges::find(answers, holder.id.node, &membership::answer::from);
-    const auto report = answer == answers.end() ? std::nullopt : decode_report(answer->payload);
-    return report && std::ranges::any_of(*report, [&](const replica_report& each) {
-             return each.chain == chain && each.epoch == view.epoch && !each.has_failed;
-           });
-  };
-  if (std::ranges::all_of(view.replicas, serves)) {
+  if (detail::may_delete(view, surveyed_reports(chain, std::exchange(answers_, {})))) {
     *this = {};
     return true;
   }
@@ -34,7 +26,7 @@ bool holder_check::poll(std::size_t chain, const replication::view& view, step& 
 }
 
 void holder_check::on_answers(call_id call, const std::vector<membership::answer>& answers) {
-  if (call == call_) answers_ = answers;
+  if (call == call_) answers_ = decode_answers(answers);
 }
 
 void fresh_copy_check::observe(const replication::replica_status& here, const cluster_row& cluster) {

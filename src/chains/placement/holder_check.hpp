@@ -14,18 +14,18 @@ namespace artillery::chains {
 /// table nor the member list shows at once that they were all lost.
 class holder_check {
 public:
-  /// Returns true once after all replicas have answered for this view. Asks again while they do not.
+  /// Returns true once after the answers have satisfied `may_delete`. Asks again until then.
   [[nodiscard]] bool poll(std::size_t chain, const replication::view& view, step& at);
   /// Ignores the answers to other calls.
   void on_answers(call_id call, const std::vector<membership::answer>& answers);
-  /// Whether a replica did not confirm in time, and not all have confirmed since.
+  /// Whether a question has ended without that result, and none has had it since.
   [[nodiscard]] bool has_failed() const noexcept { return has_failed_; }
 
 private:
   bool has_failed_ = false;
   call_id call_ = 0;
   time_point asks_at_ = time_point::min();
-  std::vector<membership::answer> answers_;
+  survey_answers answers_;
 };
 
 /// M3: a replica can serve although its files are damaged. After a shrink to one copy, no other replica can repair

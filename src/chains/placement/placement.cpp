@@ -321,11 +321,18 @@ std::optional<planned_move> placement::keep_replica(std::size_t chain, const nod
 }
 
 /// A node that holds no copy is replaced even while its chain moves, since that move may wait for this very node.
+/// So is one whose chain has arrived only at unfit nodes, since the last healthy replica does not withdraw.
 bool placement::must_go(const node_id& node, std::size_t chain) const {
   const chain_load& load = chains_.at(chain);
   const replication::view& view = table_.view_of(chain);
   if (load.is_planned) return false;
-  if (nodes_.at(node).is_present) return !load.is_moving || !has_replica_at(view, node);
+  const auto is_sound = [this](const node_id& each) {
+    return hosts_.find(each) == nullptr || hosts_.find(each)->tag.fitness != host_fitness::unfit;
+  };
+  if (nodes_.at(node).is_present)
+    return !load.is_moving || !has_replica_at(view, node) || std::ranges::all_of(load.nodes, [&](const node_id& each) {
+      return has_replica_at(view, each) && !is_sound(each);
+    });
   if (nodes_.at(node).is_draining) return true;
   const auto is_present = [this](const node_id& each) { return hosts_.is_present(each); };
   // A node that leaves still passes its copy on.
@@ -339,7 +346,11 @@ bool placement::must_go(const node_id& node, std::size_t chain) const {
   const bool has_waited = !is_frozen() || (load.nodes.size() > 2 && is_overdue);
   // A node that leaves waits for its successor in this case.
   const node_row* const row = nodes_.at(node).row;
-  const bool stops_writes = row != nullptr && std::cmp_less(present, row->replicas_min) && (runs(node) || is_overdue);
+  const auto stands_in = [&](const node_id& each) {
+    return is_present(each) && (is_sound(each) || !runs(node) || !is_sound(node));
+  };
+  const auto remaining = std::ranges::count_if(load.nodes, stands_in);
+  const bool stops_writes = row != nullptr && std::cmp_less(remaining, row->replicas_min) && (runs(node) || is_overdue);
   const bool cannot_wait =
       present == 0 || (present == 1 && has_waited) || stops_writes || std::ranges::any_of(load.nodes, is_drained);
   return has_copy && (hosts_.absent_since(node) <= lost_before_ || cannot_wait || hosts_.is_reimaged(node));

@@ -6,6 +6,9 @@
 
 #include "chains/mutant.hpp"
 #include "chains/placement/planner.hpp"
+#include "chains/reports.hpp"
+#include "node/chain_role.hpp"
+#include "node/life_cycle/copy_policy.hpp"
 #include "node/module_configs.hpp"
 #include "replication/interface/epochs.hpp"
 #include "replication/views/epoch_layout.hpp"
@@ -103,6 +106,7 @@ void replica_host::update(table_copy& copy, const host_list& hosts, const depart
     if (own.is_erased || found == at.facts.replicas.end() || !found->second.failure.empty()) continue;
     const situation now{chain,
                         found->second.status,
+                        table,
                         table.wanted_of(chain),
                         hosts,
                         leave,
@@ -119,7 +123,7 @@ void replica_host::update(table_copy& copy, const host_list& hosts, const depart
     if (own.epoch == 0 || now.wanted.nodes.empty()) continue;
     if (std::exchange(own.copies, copies_) != copies_ && !mutant(chains_mutation::keeps_former_size))
       at.act(action::set_copies{chain, copies_});
-    const bool serves = now.here.role != replication::role::none && now.here.role != replication::role::learner;
+    const bool serves = detail::is_replica_role(now.here.role);
     const bool is_given_up = mutant(chains_mutation::erases_early) && !now.wanted.has(at.settings.id);
     serves && !is_given_up ? tend_replica(own, now, at) : tend_outsider(own, now, copy, at);
   }
@@ -165,8 +169,10 @@ bool replica_host::should_withdraw(const hosted& own, const situation& now, step
   if (view.replicas.size() == 1) return false;
   if (now.leave.is_leaving()) return now.leave.is_released(now.chain);
   if (!now.wants_all_copies) return false;
-  if (!now.wanted.has(self))
-    return has_arrived(view, now.wanted, now.hosts) || mutant(chains_mutation::withdraws_early);
+  if (!now.wanted.has(self)) {
+    if (!has_arrived(view, now.wanted, now.hosts)) return mutant(chains_mutation::withdraws_early);
+    return detail::may_release({self}, view, published_reports(now.chain, view, now.table, now.hosts, self)).is_safe();
+  }
   if (now.here.stopped) return false;  // this may be the only replica that can repair the chain
   // Replicas join at the tail. So each head before the wanted one withdraws, and joins again.
   return now.here.role == replication::role::head && now.wanted.nodes.front() != self &&

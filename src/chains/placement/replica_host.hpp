@@ -56,6 +56,7 @@ private:
   struct situation {
     std::size_t chain = 0;
     const replication::replica_status& here;
+    const table_rows& table;
     const wanted_row& wanted;
     const host_list& hosts;
     const departure& leave;

@@ -132,6 +132,16 @@ release_verdict may_release(const release_request& asked, const replication::vie
   return release_case{asked, chain, reports}.judge();
 }
 
+bool may_delete(const replication::view& chain, const peer_reports& reports) {
+  bool has_complete = false;
+  for (const replication::member& each : chain.replicas) {
+    const auto found = reports.find(each.id.node);
+    if (found == reports.end() || found->second.epoch != chain.epoch) return false;
+    has_complete = has_complete || is_complete(found->second, chain, false);
+  }
+  return has_complete;
+}
+
 bool is_fuller(const replication::version& one, const replication::version& other) noexcept {
   return std::tie(one.epoch, one.seq) > std::tie(other.epoch, other.seq);
 }

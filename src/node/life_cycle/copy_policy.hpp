@@ -52,6 +52,10 @@ struct release_verdict {
 [[nodiscard]] release_verdict may_release(const release_request& asked, const replication::view& chain,
                                           const peer_reports& reports);
 
+/// Whether a node may delete a copy that this view has dropped: all its replicas serve, and one is complete. It does
+/// not wait for the others, since the node may need the space.
+[[nodiscard]] bool may_delete(const replication::view& chain, const peer_reports& reports);
+
 /// The epoch counts first: a head that was dropped may have many records that were never committed.
 [[nodiscard]] bool is_fuller(const replication::version& one, const replication::version& other) noexcept;
 /// Returns the node with the best copy from which to continue a lost chain. A complete log counts first, so two nodes

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "chains/configs.hpp"
+#include "chains/reports.hpp"
 #include "worlds/nodes/node_process.hpp"
 
 namespace artillery::sim {
