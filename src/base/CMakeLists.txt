@@ -1,7 +1,7 @@
 artillery_library(base
   SOURCES
     bytes.cpp clock.cpp endpoint.cpp entropy.cpp error.cpp keys.cpp logging.cpp metrics.cpp node_id.cpp prometheus.cpp
-    same_asio.cpp
+    same_asio.cpp threads.cpp
     codec/crc32c.cpp codec/cursor.cpp codec/sealed_datagram.cpp codec/wire.cpp
     dns/dns_message.cpp dns/dns_name.cpp)
 

@@ -3,7 +3,7 @@ if(NOT ARTILLERY_C)
   return()
 endif()
 
-add_library(artillery_c SHARED arguments.cpp call_queue.cpp functions.cpp results.cpp settings.cpp threads.cpp
+add_library(artillery_c SHARED arguments.cpp call_queue.cpp functions.cpp results.cpp settings.cpp
   io/node_host.cpp io/session_opening.cpp io/session_table.cpp)
 add_library(artillery::c ALIAS artillery_c)
 set(exports "${CMAKE_CURRENT_SOURCE_DIR}/exports.map")

@@ -7,7 +7,7 @@
 #include <chrono>
 #include <utility>
 
-#include "c/threads.hpp"
+#include "base/threads.hpp"
 
 namespace artillery::c_api {
 
@@ -48,7 +48,7 @@ artillery_call call_queue::add(const artillery_options& options, kind what) {
   if ((what == kind::watch ? watches_ : open_.size() - watches_) >= calls_max) return ARTILLERY_BUSY;
   if (options.callback != nullptr && !callback_thread_.joinable()) {
     // The thread shares the queue, since a callback may destroy the node.
-    callback_thread_ = start_thread("artillery-calls", [self = shared_from_this()] {
+    callback_thread_ = detail::start_thread("artillery-calls", [self = shared_from_this()] {
       guard lock{self->mutex_};
       while (!self->callbacks_end_ || !self->callbacks_.empty()) {
         self->callback_due_.wait(lock, [&] { return self->callbacks_end_ || !self->callbacks_.empty(); });

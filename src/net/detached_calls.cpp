@@ -8,6 +8,8 @@
 #include <thread>
 #include <utility>
 
+#include "base/threads.hpp"
+
 namespace artillery::net {
 
 /// The state that the threads share with the service.
@@ -63,7 +65,7 @@ struct detached_calls::calls : std::enable_shared_from_this<calls> {
     if (is_shut_down) return std::make_error_code(std::errc::operation_canceled);
     if (into.threads < threads_max) {
       try {
-        std::thread{[all = shared_from_this(), &into] { all->serve(into); }}.detach();
+        detail::start_thread("artillery-call", [all = shared_from_this(), &into] { all->serve(into); }).detach();
         ++into.threads;
       } catch (const std::system_error& error) {
         if (into.threads == 0) return error.code();
@@ -97,10 +99,11 @@ std::error_code detached_calls::run_alone(const strand& on, std::function<void()
   const std::lock_guard guard{all->mutex};
   if (all->is_shut_down) return std::make_error_code(std::errc::operation_canceled);
   try {
-    std::thread{[all, only = calls::call{all->add(on, std::move(done)), std::move(work)}]() mutable {
+    detail::start_thread("artillery-call", [all, only = calls::call{all->add(on, std::move(done)),
+                                                                    std::move(work)}]() mutable {
       std::unique_lock own{all->mutex};
       all->perform(std::move(only), own);
-    }}.detach();
+    }).detach();
   } catch (const std::system_error& error) {
     all->finished.erase(all->last);
     return error.code();

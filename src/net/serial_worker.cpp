@@ -6,6 +6,8 @@
 #include <mutex>
 #include <utility>
 
+#include "base/threads.hpp"
+
 namespace artillery::net {
 
 /// The state that the thread shares with its owner.
@@ -55,23 +57,23 @@ void serial_worker::add(std::function<void()> job) {
 
 void serial_worker::start() {
   if (thread_.joinable()) return;
-  thread_ = std::thread{[all = queue_] {
+  thread_ = detail::start_thread("artillery-work", [all = queue_] {
     std::unique_lock guard{all->mutex};
     while (!all->is_stopped) {
       all->changed.wait(guard, [&all] { return all->is_stopped || !all->jobs.empty(); });
       all->drain(guard);
     }
-  }};
+  });
 }
 
 void serial_worker::drain_detached() {
   std::unique_lock guard{queue_->mutex};
   if (queue_->jobs.empty() || std::exchange(queue_->is_draining, true)) return;
   try {
-    std::thread{[all = queue_] {
+    detail::start_thread("artillery-work", [all = queue_] {
       std::unique_lock own{all->mutex};
       all->drain(own);
-    }}.detach();
+    }).detach();
   } catch (const std::exception& /*no_thread_or_memory*/) {
     queue_->drain(guard);
   }

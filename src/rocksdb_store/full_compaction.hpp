@@ -8,6 +8,8 @@
 #include <thread>
 #include <utility>
 
+#include "base/threads.hpp"
+
 namespace artillery {
 
 /// Compacts a whole database on a thread of its own. Thread safety: one call at a time, except for `is_running`.
@@ -24,13 +26,13 @@ public:
     if (thread_.joinable()) thread_.join();
     db_ = &db;
     try {
-      thread_ = std::thread{[this, succeeded = std::move(succeeded)] {
+      thread_ = detail::start_thread("artillery-store", [this, succeeded = std::move(succeeded)] {
         rocksdb::CompactRangeOptions options;
         options.exclusive_manual_compaction = false;
         options.allow_write_stall = true;
         if (db_->CompactRange(options, nullptr, nullptr).ok()) succeeded();
         is_running_ = false;
-      }};
+      });
     } catch (const std::system_error&) {
       is_running_ = false;
     }

@@ -27,6 +27,7 @@
 #include <vector>
 
 #include "artillery/error.hpp"
+#include "base/threads.hpp"
 #include "replication/model/object_walk.hpp"
 #include "rocksdb_store/background_jobs.hpp"
 #include "rocksdb_store/empty_ranges.hpp"
@@ -295,8 +296,11 @@ public:
     open.create_if_missing = wanted == access::write;
     if (wanted == access::write) make_private_directory(options.path);
     std::unique_ptr<rocksdb::DB> opened;
-    const rocksdb::Status status = wanted == access::write ? open_database(open, options.path, opened)
-                                                           : open_database_to_read(open, options.path, opened);
+    rocksdb::Status status;
+    detail::with_blocked_signals([&] {  // RocksDB starts its threads here
+      status = wanted == access::write ? open_database(open, options.path, opened)
+                                       : open_database_to_read(open, options.path, opened);
+    });
     if (is_locked(status)) throw std::system_error{errc::directory_in_use, "RocksDB: " + status.ToString()};
     check(status);
     db_ = std::move(opened);

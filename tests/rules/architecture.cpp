@@ -434,6 +434,7 @@ void check_polite(const context& at) {
             "signals belong to the program");
   ban_names(at, "polite",
             {{"std::thread", true},
+             {"start_thread", false},
              {"std::jthread", true},
              {"std::async", true},
              {"pthread_create", true},

@@ -8,7 +8,7 @@
 #include <chrono>
 #include <vector>
 
-#include "c/threads.hpp"
+#include "base/threads.hpp"
 
 #ifdef ARTILLERY_C_HAS_ADMIN
 #include "admin/service.hpp"
@@ -71,7 +71,7 @@ node_host::node_host(settings given)
   node_->async_run([](std::error_code) {});
   // The first event is always `node_started`.
   node_->async_next_event([this](std::error_code error, const node_event&) { started(error); });
-  thread_ = start_thread("artillery-node", [this] { run(); });
+  thread_ = detail::start_thread("artillery-node", [this] { run(); });
 }
 
 bool node_host::is_forked() const noexcept {

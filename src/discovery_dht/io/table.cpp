@@ -25,6 +25,7 @@
 #include <utility>
 
 #include "base/entropy.hpp"
+#include "base/threads.hpp"
 #include "discovery_dht/slot_list.hpp"
 
 namespace artillery::discovery::dht {
@@ -345,7 +346,7 @@ struct table::state {
     params.dht_storage_constructor = [common = common](const lt::settings_interface& settings) {
       return std::make_unique<watched_storage>(settings, common);
     };
-    session.emplace(std::move(params));
+    artillery::detail::with_blocked_signals([&] { session.emplace(std::move(params)); });
     session->set_alert_notify([common = common] { common->ring(); });
   }
 

@@ -10,6 +10,8 @@
 #include <thread>
 #include <utility>
 
+#include "base/threads.hpp"
+
 namespace artillery::etcd {
 
 namespace {
@@ -90,12 +92,12 @@ address_cache::answer address_cache::find(const std::string& url, time_point now
 void address_cache::refresh(const std::shared_ptr<host>& which, time_point now) const {
   which->asked_at = now;
   try {
-    std::thread{[which, look_up = look_up_] {
+    detail::start_thread("artillery-dns", [which, look_up = look_up_] {
       std::optional<std::string> addresses = look_up(which->name);
       const std::scoped_lock lock{which->mutex};
       if (addresses) which->addresses = *std::move(addresses);
       which->is_asking = false;
-    }}.detach();
+    }).detach();
     which->is_asking = true;
   } catch (const std::system_error&) {  // NOLINT(bugprone-empty-catch): it is tried again after `refresh_after`
   }

@@ -7,6 +7,7 @@
 
 #include "artillery/etcd.hpp"
 #include "base/entropy.hpp"
+#include "base/threads.hpp"
 #include "etcd/core.hpp"
 #include "etcd/io/http_client.hpp"
 #include "etcd/io/settings.hpp"
@@ -79,7 +80,8 @@ private:
 class etcd_table final : public chains::table {
 public:
   explicit etcd_table(const config& settings)
-      : driver_{std::make_shared<driver>(settings)}, thread_{[own = driver_] { own->run(); }} {}
+      : driver_{std::make_shared<driver>(settings)},
+        thread_{detail::start_thread("artillery-etcd", [own = driver_] { own->run(); })} {}
   etcd_table(const etcd_table&) = delete;
   etcd_table& operator=(const etcd_table&) = delete;
 

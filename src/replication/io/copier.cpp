@@ -6,6 +6,8 @@
 #include <system_error>
 #include <utility>
 
+#include "base/threads.hpp"
+
 namespace artillery::replication {
 
 struct copier::state {
@@ -39,7 +41,7 @@ void copier::run(std::function<void()> work) {
   if (elsewhere_) return asio::post(elsewhere_, std::move(piece));
   if (thread_.joinable()) thread_.join();  // its work has ended
   try {
-    thread_ = std::thread{piece};
+    thread_ = detail::start_thread("artillery-copy", piece);
   } catch (const std::system_error&) {
     piece();
   }

@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "artillery/error.hpp"
+#include "base/threads.hpp"
 #include "net/file/locked_directory.hpp"
 #include "replication/machines/disk_worker.hpp"
 #include "replication/machines/io/folder_files.hpp"
@@ -136,7 +137,7 @@ void log_threads::run(machine_job job) {
   if (what != machine_job::kind::write_snapshot) return machine_thread().add(std::move(work));
   if (snapshot_.joinable()) snapshot_.join();  // it has delivered its result
   try {
-    snapshot_ = std::thread{std::move(work)};
+    snapshot_ = detail::start_thread("artillery-snap", std::move(work));
   } catch (const std::system_error& failed) {
     workers_->deliver({what, failed.code(), "no thread can be started for it: raise the limit on threads (ulimit -u)"});
   }

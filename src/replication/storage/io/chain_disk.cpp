@@ -15,6 +15,7 @@
 
 #include "artillery/error.hpp"
 #include "artillery/replication/memory_store.hpp"
+#include "base/threads.hpp"
 #include "net/file/durable_file.hpp"
 #include "replication/storage/io/interrupted_copy.hpp"
 #include "replication/storage/io/log_queue.hpp"
@@ -107,7 +108,7 @@ private:
   /// The mutex is locked.
   disk_problem start() {
     try {
-      if (!disk_) thread_ = std::thread{[self = shared_from_this()] { self->serve(); }};
+      if (!disk_) thread_ = detail::start_thread("artillery-disk", [self = shared_from_this()] { self->serve(); });
     } catch (const std::system_error& error) {
       return {error.code(), "no thread can be started that writes the replica's log: " + error.code().message()};
     }

@@ -1,11 +1,11 @@
-#include "c/threads.hpp"
+#include "base/threads.hpp"
 
 #include <pthread.h>
 
 #include <csignal>
 #include <utility>
 
-namespace artillery::c_api {
+namespace artillery::detail {
 namespace {
 
 /// Blocks signals in the calling thread for a while. A new thread then has this mask from its first instruction on.
@@ -28,6 +28,11 @@ private:
 
 }  // namespace
 
+void with_blocked_signals(const std::function<void()>& function) {
+  const blocked_signals meanwhile;
+  function();
+}
+
 std::thread start_thread(const char* name, std::function<void()> work) {
   const blocked_signals meanwhile;
   return std::thread{[name, work = std::move(work)] {
@@ -36,4 +41,4 @@ std::thread start_thread(const char* name, std::function<void()> work) {
   }};
 }
 
-}  // namespace artillery::c_api
+}  // namespace artillery::detail
