@@ -21,6 +21,7 @@ node_facts::node_facts(const artillery::node& node, bool leaves)
       is_leaving{leaves} {}
 
 std::string node_facts::why_not_ready() const {
+  if (!why_not_alive.empty()) return why_not_alive;
   if (is_leaving) return "the agent is leaving" + (status.leave_remark.empty() ? "" : ": " + status.leave_remark);
   if (status.membership.is_none())
     return "the agent is starting" + (status.chain_remark.empty() ? "" : ": " + status.chain_remark);

@@ -30,6 +30,7 @@ struct node_facts {
   std::vector<artillery::membership::member> members;  ///< sorted by id
   artillery::chains::status table;                     ///< has no chains if the node has no table
   bool is_leaving;
+  std::string why_not_alive;  ///< empty unless /healthz fails; the other facts are then outdated
 
 private:
   [[nodiscard]] bool is_replica_of_own_chain() const;

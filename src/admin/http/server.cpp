@@ -1,6 +1,5 @@
 #include "admin/http/server.hpp"
 
-#include <pthread.h>
 #include <sys/resource.h>
 
 #include <algorithm>
@@ -30,6 +29,7 @@
 #include "admin/text/byte_json.hpp"
 #include "admin/text/printable.hpp"
 #include "artillery/asio_endpoint.hpp"
+#include "base/threads.hpp"
 
 namespace artillery::admin::http {
 
@@ -117,6 +117,7 @@ private:
   void end_survey();
   void survey_chains();
   void release_scrapers();
+  [[nodiscard]] std::string why_not_alive() const;
   [[nodiscard]] std::string why_rollout_waits(std::string why, bool& has_had_place);
   void ask_to_stop();
   void answer_to_stop(const std::string& missing);
@@ -171,7 +172,7 @@ void server::running::start() {
   acceptor_.start();
   tick();
   try {
-    thread_ = std::thread{[this] { serve(); }};
+    thread_ = detail::start_thread("http", [this] { serve(); });
   } catch (const std::system_error& refused) {
     throw open_error{refused.code(), "cannot start a thread for HTTP: " + refused.code().message() +
                                          ". Raise the limit on processes (ulimit -u)"};
@@ -204,7 +205,6 @@ void server::running::announce_change() {
 
 /// A failure here must not end the node.
 void server::running::serve() noexcept {
-  ::pthread_setname_np(::pthread_self(), "http");
   while (!io_.stopped()) {
     try {
       io_.run();
@@ -258,13 +258,9 @@ void server::running::route(const client& from, const request& asked) {
                           .body = "the header Host must be localhost or a numeric address, since this agent serves "
                                   "only its own host. Let a proxy send Host: localhost\n"});
   if (!asked.reads) return from->respond({.status = 405, .body = "nothing can be changed here: use GET\n"});
-  if (asked.path == "/healthz") {
-    const unsigned silent = silent_seconds_;
-    return from->respond(verdict(silent <= silent_seconds_max
-                                     ? ""
-                                     : "the node has done nothing for " + std::to_string(silent - 1) +
-                                           " s: restart the agent if this lasts"));
-  }
+  const std::string stall = why_not_alive();
+  if (asked.path == "/healthz" || (asked.path.starts_with("/readyz") && !stall.empty()))
+    return from->respond(verdict(stall));
   // Only the nodes of a data chain see that it is dead. The next check has their findings.
   if (asked.path.starts_with("/readyz") && !facts().table.chains.empty()) survey();
   if (asked.path == "/readyz") return from->respond(verdict(facts().why_not_ready()));
@@ -286,6 +282,12 @@ void server::running::route(const client& from, const request& asked) {
   from->respond({.status = 404,
                  .body = "there is no such path; there are /, /metrics, /healthz, /readyz, /readyz/replica, "
                          "/readyz/node, /readyz/rollout and /readyz/can-stop\n"});
+}
+
+std::string server::running::why_not_alive() const {
+  const unsigned silent = silent_seconds_;
+  if (silent <= silent_seconds_max) return {};
+  return "the node has done nothing for " + std::to_string(silent - 1) + " s: restart the agent if this lasts";
 }
 
 /// Later moves and failures of other agents do not count. They would take healthy agents out of service.
@@ -390,6 +392,7 @@ void server::running::answer_to_stop(const std::string& missing) {
 const node_facts& server::running::facts() {
   if (!facts_ || artillery::clock::now() - facts_->taken > snapshot_age_max) {
     facts_.emplace(node_, is_leaving_);
+    facts_->why_not_alive = why_not_alive();
     state_text_.clear();
     metrics_text_.clear();
   }
