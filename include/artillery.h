@@ -277,10 +277,13 @@ typedef struct artillery_options {
   /** Session, lock: 1 also ends it as soon as membership reports that this node has failed. Membership can be wrong,
    * so that may happen before `artillery_session_left_ms` has passed. */
   int ends_with_node;
+  /** send: 1 waits, within the time limit, if too many messages to that member are unconfirmed. With 0, the call then
+   * fails with `ARTILLERY_BUSY`. */
+  int64_t wait_for_room;
 } artillery_options;
 
 /** Initializer of an `artillery_options`, with its `size` and all defaults. */
-#define ARTILLERY_OPTIONS_INIT {sizeof(artillery_options), 0, 0, 0, 0, 0, {0, 0}, {0, 0}, 0, 0, 0, 0, 0, 0, 0, 0, 0}
+#define ARTILLERY_OPTIONS_INIT {sizeof(artillery_options), 0, 0, 0, 0, 0, {0, 0}, {0, 0}, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0}
 
 /* ---- the node ---- */
 
@@ -465,7 +468,8 @@ int artillery_add_seed(artillery_node* node, const char* seed);
 artillery_call artillery_set_tags(artillery_node* node, const artillery_tag* tags, size_t tag_count,
                                   const artillery_options* options);
 
-/** Waits for the next event. Sets `event`. The node queues `events_max` events. Cancellation loses no event. */
+/** Waits for the next event. Sets `event`. The node queues `events_max` events, and as many messages, whose senders
+ * wait if there are more. Cancellation loses no event. */
 artillery_call artillery_next_event(artillery_node* node, const artillery_options* options);
 
 /** Waits for the next line of the node's log. Sets `event`. The node keeps the last 1,024 lines, which can be fetched
@@ -481,7 +485,8 @@ artillery_call artillery_broadcast(artillery_node* node, artillery_bytes topic, 
 artillery_call artillery_broadcast_to(artillery_node* node, const artillery_tag* tags, size_t tag_count,
                                       artillery_bytes topic, artillery_bytes payload, const artillery_options* options);
 
-/** Sends a message to the member with this id. Completes when the message is in the member's queue of events. */
+/** Sends a message to the member with this id. Completes when the message is in the member's queue of events, where it
+ * stays until it is read. Fails with `ARTILLERY_BUSY` if that queue stays full; the message has then not arrived. */
 artillery_call artillery_send(artillery_node* node, const char* member_id, artillery_bytes topic,
                               artillery_bytes payload, const artillery_options* options);
 

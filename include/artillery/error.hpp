@@ -191,6 +191,11 @@ enum class errc {
   /// This node does not lead in the term of the call, or the entry has no term although the log has one.
   /// `replication::log_status::leader` names the leader.
   not_leader,
+
+  // --- membership, continued ---
+  /// The receiver's queue had no room for the message within the timeout, because its program reads too slowly or not
+  /// at all. The message was not delivered.
+  receiver_full,
 };
 
 /// Returns the error category of `errc`. The category is named "artillery" and has a message for each code.

@@ -63,7 +63,8 @@ using recover_signature = void(std::error_code, recovery_report);
 ///
 /// Thread safety: all member functions may be called from any thread until the destructor begins. Completion handlers
 /// run on their associated executors. The default is the node's executor.
-/// Cancellation: every operation supports per-operation cancellation. Its comment describes the effect.
+/// Cancellation: every operation supports per-operation cancellation. Its comment describes the effect. A call that
+/// takes an item or acquires something consumes nothing if it is cancelled on its handler's executor, as by `||`.
 /// The destructor cancels all operations (`asio::error::operation_aborted`) and closes all sockets. The destructor may
 /// run at any time, even in a completion handler. The destructor does not leave the cluster: call `async_leave` first.
 /// A moved-from node can only be destroyed or assigned to.
@@ -82,7 +83,8 @@ public:
   node& operator=(node&& other) noexcept;
   /// @}
   /// Cancels all operations and closes all sockets, without leaving the cluster. A write that was sent fails with
-  /// `errc::outcome_unknown`.
+  /// `errc::outcome_unknown`. Another node can then start with the same ports and directory, even if the executor never
+  /// runs again. The destructor may wait for the disk, but never for the executor.
   ~node();
 
   /// Returns the executor on which completion handlers run, unless they have one of their own.
@@ -201,6 +203,11 @@ public:
   /// progress complete with `operation_aborted`.
   /// @{
 
+  /// Creates a subscription, which receives the events, messages and queries of one topic in a queue of its own: see
+  /// `membership::cluster::subscribe`. Call it before `async_run` to miss nothing. If the topic is reserved,
+  /// `async_next` fails with `errc::invalid_argument`.
+  [[nodiscard]] membership::subscription subscribe(std::string topic);
+
   /// Sends an event to all other members. Each member receives the event at most once: see `membership::user_event`.
   /// Completes: when the event is queued for sending. If too many events are still being sent, the call waits, as
   /// described for `membership::cluster::async_broadcast`.
@@ -222,16 +229,17 @@ public:
 
   /// Sends a message to one other member, which receives the message at most once. `how.delivery` selects reliable
   /// delivery or a single datagram. Reliable messages to one member arrive in the order of sending.
-  /// Completes: a reliable message completes when it is in the receiver's event queue; a best-effort message completes
-  /// when it has been sent.
+  /// Completes: a reliable message completes when it is in the receiver's queue, where it stays until it is read. The
+  /// call waits while that queue is full. A best-effort message completes when it has been sent.
   /// Signature: void(std::error_code).
-  /// Errors after which the message was not sent: `errc::unknown_member` (no member with that id is present, or the
+  /// Errors after which the message has not arrived: `errc::unknown_member` (no member with that id is present, or the
   /// member disappeared before the message was sent), `errc::invalid_argument` (the topic is invalid, or `to` is this
   /// node), `errc::too_large` (the payload is larger than `membership::config::message_size_max`, or does not fit into
-  /// a datagram for a best-effort message), `errc::would_overflow`, `errc::not_running`, `errc::has_left`.
+  /// a datagram for a best-effort message), `errc::would_overflow` (see `membership::config::messages_max`),
+  /// `errc::receiver_full` (the receiver's queue had no room in time), `errc::not_running`, `errc::has_left`.
   /// Errors after which the message may or may not have arrived: `errc::timed_out`, `errc::outcome_unknown` (the member
   /// disappeared).
-  /// Cancellation: all types. Cancellation ends only the wait: the message is still sent.
+  /// Cancellation: all types. The message is still sent, unless it waits because of `wait_for_room`.
   template <class Token>
   auto async_send(const node_id& to, std::string topic, bytes payload, membership::send_options how, Token&& token) {
     return initiate<detail::done_signature, start_send>(std::forward<Token>(token), to, std::move(topic),
@@ -247,7 +255,7 @@ public:
   /// payload, tags and members do not fit into a datagram), `errc::would_overflow` (also if
   /// `membership::config::queries_max` queries are open), `errc::not_running`, `errc::has_left`. After an error, the
   /// query was not sent.
-  /// Cancellation: none. The call completes at once.
+  /// Cancellation: all types. The query may be sent, but is dropped as by `drop_query`.
   template <std::convertible_to<membership::query_options> Options, class Token>
   auto async_query(std::string topic, bytes payload, Options&& options, Token&& token) {
     return initiate<detail::query_signature, start_query>(std::forward<Token>(token), std::move(topic),

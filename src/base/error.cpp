@@ -27,6 +27,9 @@ const char* describe_data_model(errc code) noexcept {
     case errc::log_moved: return "the log does not end at the expected index: read the newer entries, and try again";
     case errc::not_leader:
       return "this node does not lead the log in that term: use the leader, or get a new term from async_lead";
+    case errc::receiver_full:
+      return "the receiver's queue stayed full, and the message was not delivered: let that program read its events, "
+             "or send again with a longer timeout";
     case errc::map_full: return "the map of this member would exceed 2 MiB or 32,768 keys: erase some keys";
     case errc::cross_slot:
       return "the cluster has many chains, and this call works only within one slot: give all its keys the same tag, "
@@ -72,7 +75,8 @@ const char* describe(errc code) noexcept {
     case errc::node_id_in_use: return "another process uses this node id; give each process its own id";
     case errc::not_tail: return "this replica is not the tail of the chain";
     case errc::busy: return "too many requests are in progress; nothing changed, try again later";
-    case errc::outcome_unknown: return "the write may or may not have happened";
+    case errc::outcome_unknown:
+      return "no confirmation came, as when a peer fails: the write or message may or may not have taken effect";
     case errc::unknown_session: return "the session has ended or is not known here";
     case errc::token_void:
       return "the session token covers a write that was lost with its head; read without the token and start a new one";

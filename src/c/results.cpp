@@ -87,6 +87,7 @@ int status_of(std::error_code error) noexcept {
     case errc::too_large: return ARTILLERY_TOO_LARGE;
     case errc::would_overflow:
     case errc::too_many_watches:
+    case errc::receiver_full:
     case errc::busy: return ARTILLERY_BUSY;
     case errc::timed_out: return ARTILLERY_TIMED_OUT;
     case errc::outcome_unknown: return ARTILLERY_OUTCOME_UNKNOWN;

@@ -48,6 +48,13 @@ void core::receive(const connection& from, bytes_view message, time_point now, e
   datagrams_.reply_to({});
 }
 
+void core::end_batch(time_point now, effects_type& out) {
+  if (!std::exchange(is_in_batch_, false)) return;
+  const step_context step = make_step(now, out);
+  messages_.end_read(streams_, step);
+  finish_input(step);
+}
+
 void core::link(const connection& which, link_state state, time_point now, effects_type& out) {
   // A node that has left closes new connections at once, so that the peer does not wait.
   if (has_left() && state == link_state::up) return out.close(which.number);
@@ -149,6 +156,7 @@ step_context core::make_step(time_point now, effects_type& out) {
 /// Detects a pause: a timer that fires far too late means that this process was stopped or starved. What it missed
 /// meanwhile says nothing about other members, so all deadlines are postponed by that time.
 void core::detect_pause(const step_context& step) {
+  if (step.now == ran_at_) return;  // as for all frames of a read but the first
   const duration late = step.now - should_have_run(step.now);
   ran_at_ = step.now;
   if (late <= config_.probe_timeout / 2 || mutant(mutation::trusts_after_pause)) return;
@@ -181,7 +189,7 @@ void core::finish_input(const step_context& step) {
   ran_at_ = step.now;
   datagrams_.refill(step.now);
   gossip_.expire_recent(step);
-  messages_.poll(streams_, step);
+  messages_.poll(streams_, datagrams_, step);
   queries_.poll(datagrams_, step);
   fetches_.poll(events_, paths_.is_cut_off_from_streams(), streams_, step);
   gossip_.send_to_group(news(), datagrams_, step);
@@ -337,8 +345,16 @@ std::error_code core::send(std::uint64_t call, const node_id& to, std::string to
     send_with_news(datagrams_.way_to(submitted.to), datagrams_.begin(std::move(*submitted.datagram)), {}, step);
     measure_paths({.targets = {submitted.to}, .size = submitted.size}, step);
   }
-  finish_input(step);
+  is_in_batch_ = batches_inputs_;
+  if (!is_in_batch_) finish_input(step);
   return {};
+}
+
+void core::withdraw(std::uint64_t call, const node_id& to, time_point now, effects_type& out) {
+  const step_context step = make_step(now, out);
+  detect_pause(step);
+  messages_.withdraw(call, to, step);
+  finish_input(step);
 }
 
 std::error_code core::query(std::uint64_t call, std::string topic, bytes payload, const query_options& options,
@@ -395,6 +411,9 @@ void core::on_message(const connection& from, bytes_view message, const step_con
   if (from.is_stream) {
     if (has_left()) return step.out.close(from.number);
     on_frame(from, message, step);
+    is_in_batch_ |= batches_inputs_ && messages_.is_reading();
+    if (is_in_batch_) return;
+    messages_.end_read(streams_, step);
     return finish_input(step);
   }
   ++counters_.datagrams_received;
@@ -692,6 +711,7 @@ void core::on_ack(const endpoint& from, const ack& m, const step_context& step) 
       return check_twin(confirm_twin(*checked, roster_.table(), step), step);
     }
     list_verifier::on_ack(roster_.table().find(checked->target), checked->addressee);
+    names_.on_ack(checked->target, checked->addressee, step);
     if (const member_row* row = table().find(checked->target)) {
       if (checked->farewell) leave_.on_ack(*row);
       publish_address(addresses_.on_observed(*row, m.seen_at, step), step);
@@ -699,6 +719,7 @@ void core::on_ack(const endpoint& from, const ack& m, const step_context& step) 
     compare(m.digests, from, step);
   } else if (const auto* probed = std::get_if<failure_detector::probe_success>(&answered)) {
     list_verifier::on_ack(roster_.table().find(probed->target), detector_.current()->addressee);
+    names_.on_ack(probed->target, detector_.current()->addressee, step);
     member_row* row = probed->is_detour ? roster_.table().find(probed->target) : nullptr;
     if (row != nullptr && row->present()) {
       paths_.on_detour(*row, step);
@@ -864,6 +885,7 @@ void core::on_joined(member_row& row, const step_context& step) {
   row.sent_before = events_.start_position();
   detector_.add_target(row, random_);
   roster_.report_joined(row, step);
+  for (const member_row* each : names_.on_joined(row, step)) check_member(*each, step);
 }
 
 /// True if this node knows at least `known` members and is not being introduced. Then it takes the start position for a
@@ -1098,7 +1120,7 @@ std::vector<endpoint> core::contacts(std::size_t max) const {
 }
 
 std::size_t core::held() const noexcept {
-  return datagrams_.held() + streams_.size() + events_.kept_count() + fetches_.size() + messages_.waiting() +
+  return datagrams_.held() + streams_.size() + events_.kept_count() + fetches_.size() + messages_.load().messages() +
          queries_.held() + detector_.held() + gossip_.held() + seeds_.size() + maps_.held();
 }
 
@@ -1107,7 +1129,7 @@ void core::check_invariants() const {
   detector_.check_invariants();
   ARTILLERY_INVARIANT(maps().weight() <= config_.maps_bytes_max);
   ARTILLERY_INVARIANT(seeds_.size() <= config_.seeds_max);
-  ARTILLERY_INVARIANT(messages_.waiting() <= config_.messages_max);
+  ARTILLERY_INVARIANT(messages_.load().count <= config_.messages_max * total_limit_factor);
   ARTILLERY_INVARIANT(events_.kept_count() <= config_.events_kept_max + config_.broadcasts_max);
 }
 
@@ -1119,6 +1141,7 @@ std::uint64_t core::hash(time_point now) const {
   add(verifier_, screen_);
   joining_.hash(into, now);
   paths_.hash(into);
+  names_.hash(into);
   roll_call_.hash(into, now);
   event_repair_.hash(into, now, config_);
   return into.add(should_have_run(now) - now).value();

@@ -19,6 +19,7 @@
 #include "membership/messaging/user_events.hpp"
 #include "membership/swim/claim_screen.hpp"
 #include "membership/swim/disseminator.hpp"
+#include "membership/swim/duplicate_names.hpp"
 #include "membership/swim/failure_detector.hpp"
 #include "membership/swim/join_progress.hpp"
 #include "membership/swim/leave_handshake.hpp"
@@ -48,6 +49,14 @@ public:
 
   /// `settings` must be valid (`config::validate`).
   core(config settings, identity who, detail::random random);
+
+  /// Limits the messages that are delivered to the room in the application's queues. `queues` must count a delivered
+  /// message from the next input on, or from `end_batch` on.
+  void set_queues(queue_lookup queues) { messages_.set_queues(std::move(queues)); }
+  /// Promises a call of `end_batch` after the frames of each read, and after one or more calls of `send`. The messages
+  /// of a batch then share one receipt, and the work that ends an input.
+  void batch_inputs() noexcept { batches_inputs_ = true; }
+  void end_batch(time_point now, effects_type& out);
 
   /// Starts the node, which publishes the address `at`. Call this once.
   void start(const endpoint& at, time_point now, effects_type& out);
@@ -100,6 +109,8 @@ public:
   /// `call`.
   std::error_code send(std::uint64_t call, const node_id& to, std::string topic, bytes payload, const send_options& how,
                        time_point now, effects_type& out);
+  /// Drops a message that waits because of `send_options::wait_for_room`.
+  void withdraw(std::uint64_t call, const node_id& to, time_point now, effects_type& out);
   /// Sends a query. If this returns no error, notices report its answers and its end under the number `call`.
   std::error_code query(std::uint64_t call, std::string topic, bytes payload, const query_options& options,
                         time_point now, effects_type& out);
@@ -245,6 +256,8 @@ private:
   event_repair event_repair_;
   fetches fetches_;
   messages messages_;
+  bool batches_inputs_ = false;
+  bool is_in_batch_ = false;
   queries queries_;
 
   // maps/
@@ -253,6 +266,7 @@ private:
   // swim/
   local_member self_;
   roster roster_;
+  duplicate_names names_;
   list_verifier verifier_;
   claim_screen screen_;
   failure_detector detector_;

@@ -57,6 +57,8 @@ constexpr std::array member_rows{std::to_array<detail::metric_row<counters>>({
     {"membership.messages_sent", &counters::messages_sent, "Messages sent to single members"},
     {"membership.messages_received", &counters::messages_received, "Messages that this node delivered"},
     {"membership.messages_duplicate", &counters::messages_duplicate, "Copies of messages that had arrived before"},
+    {"membership.messages_refused", &counters::messages_refused,
+     "Times that a message found its queue here full; reliable ones are sent again"},
     {"membership.queries_asked", &counters::queries_asked, "Queries that this node sent"},
     {"membership.queries_heard", &counters::queries_heard, "Queries that this node received"},
     {"membership.answers_sent", &counters::answers_sent, "Answers to queries sent"},

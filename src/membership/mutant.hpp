@@ -100,6 +100,10 @@ enum class mutation : std::uint8_t {
   answers_as_of_now,         ///< a new member starts at its partner's present event, not at the one when they met
   forgets_ended_processes,   ///< no member is asked for the last events of a process that has ended
   ignores_groups,            ///< an event for a group is delivered to all members
+  confirms_without_room,     ///< a message for a full queue is confirmed, and dropped
+  overtakes_refused,         ///< a message is accepted although an earlier one for its queue was refused
+  refuses_all_queues,        ///< one full queue closes the others for that sender
+  takes_whole_budget,        ///< messages to one member may use up the limits of all
   shortage_is_refusal,       ///< a stream that this machine could not open counts as refused by the peer
 };
 

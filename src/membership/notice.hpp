@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <system_error>
 #include <variant>
 
@@ -25,6 +26,11 @@ struct finished_sync {
 
 /// This node has left, and no other member has confirmed its last map writes or broadcasts.
 struct unconfirmed_writes {};
+
+/// A best-effort message was dropped, because the queue of its topic is full.
+struct dropped_message {
+  std::string topic;
+};
 
 /// Progress of an own query, for its caller.
 struct query_news {
@@ -96,8 +102,8 @@ struct map_to_save {
 
 /// What the core reports to its driver: the results of calls, each change of a map, and problems for the log. An
 /// `event` goes to the application instead.
-using driver_notice =
-    std::variant<finished_call, query_news, silent_seed, foreign_node, misnamed_node, path_news, way_news,
-                 shared_address, finished_write, map_to_save, member_map, finished_sync, unconfirmed_writes>;
+using driver_notice = std::variant<finished_call, query_news, silent_seed, foreign_node, misnamed_node, path_news,
+                                   way_news, shared_address, finished_write, map_to_save, member_map, finished_sync,
+                                   unconfirmed_writes, dropped_message>;
 
 }  // namespace artillery::membership

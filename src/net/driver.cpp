@@ -45,7 +45,12 @@ constexpr duration lane_stalled_after = std::chrono::seconds{1};
 }  // namespace
 
 struct driver_base::state final : stream_hub::observer {
-  enum class phase : std::uint8_t { idle, running, stopped };
+  enum class phase : std::uint8_t {
+    idle,
+    running,
+    released,  ///< Sockets and files are closed. Operations wait for the posted `stop`.
+    stopped
+  };
 
   state(driver_base& owner, const asio::any_io_executor& executor, driver_options given)
       : self{owner},
@@ -254,6 +259,7 @@ void driver_base::run(detail::completion<void(std::error_code)> done) {
   });
   submit(shared_from_this(), [accepted, done = std::move(done)](driver_base& self) mutable {
     auto& own = *self.state_;
+    if (own.current_phase == state::phase::released) return done(own.why_stopped);
     if (own.current_phase != state::phase::idle) {
       done(make_error_code(own.current_phase == state::phase::running ? errc::already_running : errc::not_running));
       return;
@@ -269,16 +275,23 @@ void driver_base::run(detail::completion<void(std::error_code)> done) {
   });
 }
 
-void driver_base::stop(std::error_code why) {
+void driver_base::release(std::error_code why) {
   auto& own = *state_;
-  if (own.current_phase == state::phase::stopped) return;
-  own.current_phase = state::phase::stopped;
+  if (own.current_phase >= state::phase::released) return;
+  own.current_phase = state::phase::released;
   own.why_stopped = why;
-  // A posted stop may overtake the hand-over that sends the frames of the user's last call.
+  // This may overtake the hand-over that sends the frames of the user's last call.
   if (why == asio::error::operation_aborted && own.streams != nullptr) own.streams->send_queued();
   own.close_transports();
-  on_stop(why);
-  own.run_done(why);
+  on_release();
+}
+
+void driver_base::stop(std::error_code why) {
+  auto& own = *state_;
+  release(why);
+  if (std::exchange(own.current_phase, state::phase::stopped) == state::phase::stopped) return;
+  on_stop(own.why_stopped);
+  own.run_done(own.why_stopped);
 }
 
 detail::completion<void(std::error_code)> driver_base::defer_end_of_run() {
@@ -286,6 +299,11 @@ detail::completion<void(std::error_code)> driver_base::defer_end_of_run() {
 }
 
 void driver_base::shut_down() noexcept {
+  submit_now(shared_from_this(), [](driver_base& self) { self.release(asio::error::operation_aborted); });
+  stop_soon();
+}
+
+void driver_base::stop_soon() noexcept {
   // Always posted: the object may be destroyed from within one of its own calls, such as a log sink.
   asio::post(executor(), [self = shared_from_this()] { self->stop(asio::error::operation_aborted); });
 }
@@ -355,7 +373,7 @@ endpoint driver_base::streams_bound() const {
 
 void driver_base::add_datagram_port(std::uint64_t number, std::shared_ptr<datagram_port> port) {
   remove_datagram_port(number);
-  if (state_->current_phase == state::phase::stopped) return port->close();
+  if (state_->current_phase >= state::phase::released) return port->close();
   state_->ports.emplace(number, std::move(port));
 }
 
@@ -483,7 +501,7 @@ void driver_base::log(log_level level, std::string_view message) const noexcept 
 bool driver_base::run_step(step what, void* context) {
   auto& own = *state_;
   own.follow_fork();
-  if (own.current_phase == state::phase::stopped) return false;
+  if (own.current_phase >= state::phase::released) return false;
   const bool is_in_batch = own.batch_keeps != nullptr;
   time_point now;
   try {
@@ -508,7 +526,7 @@ bool driver_base::run_step(step what, void* context) {
   } catch (...) {
     own.poison("an exception of an unknown type", "an exception of the core", 0);
   }
-  if (own.current_phase == state::phase::stopped) return false;
+  if (own.current_phase >= state::phase::released) return false;
   if (is_in_batch) {
     own.is_batch_empty = false;
     return true;

@@ -3,7 +3,6 @@
 #include <asio/any_io_executor.hpp>
 #include <asio/dispatch.hpp>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -94,8 +93,11 @@ public:
   /// Call this in `on_stop` to complete the run later, through the returned handler.
   [[nodiscard]] detail::completion<void(std::error_code)> defer_end_of_run();
 
-  /// Posts `stop(operation_aborted)` to the strand. The destructors of public objects call it. Any thread, also from
-  /// within handlers.
+  /// Posts `stop(operation_aborted)` to the strand, behind the calls that were made. Any thread, also from within
+  /// handlers.
+  void stop_soon() noexcept;
+  /// Like `stop_soon`, but closes sockets and files without the executor: see `strand::run_now`. The core receives no
+  /// further input. The destructors of public objects call it.
   void shut_down() noexcept;
 
   [[nodiscard]] bool running() const noexcept;
@@ -238,6 +240,7 @@ protected:
   void pass_stream(std::uint64_t number, std::weak_ptr<driver_base> to, std::shared_ptr<std::vector<bytes>> received);
 
 private:
+  void release(std::error_code why);
   void hold_streams();
   void send_held();
 
@@ -251,6 +254,8 @@ private:
 
   /// Opens the transports and gives the core its first input. If it returns an error, the driver stops with that error.
   virtual std::error_code on_start() = 0;
+  /// Closes the binding's own sockets and files. Called once, before `on_stop`, perhaps within the handle's destructor.
+  virtual void on_release() {}
   /// Completes all waiting operations. The core receives no further input.
   virtual void on_stop(std::error_code why) = 0;
 
@@ -287,6 +292,13 @@ void submit(const std::shared_ptr<Derived>& object, Function function) {
   net::dispatch_task(object->executor(), detail::task::of([object, function = std::move(function)]() mutable {
                        std::move(function)(*object);
                      }));
+}
+
+/// Like `submit`, with `strand::run_now`. For functions that own or free a resource, which must not stay in the queue
+/// of a stopped executor.
+template <class Derived, class Function>
+void submit_now(const std::shared_ptr<Derived>& object, Function function) {
+  object->executor().run_now(detail::task::of([object, function = std::move(function)] { function(*object); }));
 }
 
 /// Drives a `Core` that reports events of type `Event` to the user. The state of a binding derives from it, implements
@@ -358,20 +370,20 @@ private:
     if (handing_on_) return;  // the outer call hands them on, in order
     handing_on_ = true;
     struct restore {
-      bool& flag;
-      ~restore() { flag = false; }
-    } at_end{handing_on_};
-    while (!events_.empty()) {
-      Event event{std::move(events_.front())};
-      events_.pop_front();
-      on_event(std::move(event));
-    }
+      driver& self;
+      ~restore() {
+        self.handing_on_ = false;
+        self.events_.clear();
+      }
+    } at_end{*this};
+    // By index, since `on_event` may add events.
+    for (std::size_t next = 0; next < events_.size(); ++next) on_event(std::move(events_[next]));
   }
   void drop_events() noexcept final { events_.clear(); }
 
   Core core_;
   sink sink_;
-  std::deque<Event> events_;
+  std::vector<Event> events_;
   bool handing_on_ = false;
 };
 

@@ -95,11 +95,15 @@ struct strand::state {
 
   std::mutex mutex;
   asio::any_io_executor work;
-  bool has_turn = false;  // one is scheduled or runs
+  bool has_turn = false;       // one is scheduled or runs
+  bool is_busy = false;        // a turn or `run_now` runs
+  bool is_overtaking = false;  // `run_now` runs, and a scheduled turn has not begun yet
   handler_queue posted;
+  handler_queue urgent;  // of `run_now`
 
   // used only by the turn
   handler_queue ready;
+  handler_queue urgent_ready;
   handler_queue handed_over;
 };
 
@@ -134,10 +138,15 @@ public:
 
   void operator()() {
     state& own = *of_.state_;
-    if (takes_posted_) {
-      const std::lock_guard guard{own.mutex};
-      own.ready.splice(own.posted);
+    std::unique_lock guard{own.mutex};
+    if (std::exchange(own.is_busy, true)) {
+      own.is_overtaking = false;  // so `run_now` schedules the next turn
+      guard.unlock();
+      const strand given_up = std::move(of_);
+      return;
     }
+    if (takes_posted_) own.ready.splice(own.posted);
+    guard.unlock();
     run([&own] { own.ready.run(); });
   }
 
@@ -160,17 +169,30 @@ public:
     end(own);
   }
 
-private:
+  /// Runs the urgent handlers, and frees the strand.
   static void end(state& own) {
-    own.runs_on.store({}, std::memory_order_relaxed);
-    {
-      const std::lock_guard guard{own.mutex};
-      own.has_turn = !own.ready.empty() || !own.posted.empty() || !own.handed_over.empty();
-      if (!own.has_turn) return;
+    std::unique_lock guard{own.mutex};
+    while (!own.urgent.empty() || !own.urgent_ready.empty()) {
+      own.urgent_ready.splice(own.urgent);
+      guard.unlock();
+      try {
+        own.urgent_ready.run();
+      } catch (...) {
+        end(own);
+        throw;
+      }
+      guard.lock();
     }
+    own.runs_on.store({}, std::memory_order_relaxed);
+    own.is_busy = false;
+    if (std::exchange(own.is_overtaking, false)) return;
+    own.has_turn = !own.ready.empty() || !own.posted.empty() || !own.handed_over.empty();
+    if (!own.has_turn) return;
+    guard.unlock();
     schedule(own);
   }
 
+private:
   strand of_;
   bool takes_posted_;
   int rounds_;
@@ -200,6 +222,25 @@ const asio::any_io_executor& strand::user_executor() const noexcept {
 
 bool strand::running_in_this_thread() const noexcept {
   return state_->runs_on.load(std::memory_order_relaxed) == std::this_thread::get_id();
+}
+
+bool strand::is_stopped() const noexcept {
+  return state_->plain != nullptr && state_->plain->context().stopped();
+}
+
+void strand::run_now(detail::task what) const {
+  const strand kept{state_, {}};  // the handler may own this object
+  state& own = *state_;
+  if (own.shutdown.has_begun()) return;
+  handler_queue one{std::move(what)};
+  {
+    const std::lock_guard guard{own.mutex};
+    own.urgent.splice(one);
+    if (std::exchange(own.is_busy, true)) return;
+    own.is_overtaking = std::exchange(own.has_turn, true);
+  }
+  own.runs_on.store(std::this_thread::get_id(), std::memory_order_relaxed);
+  turn::end(own);
 }
 
 /// If Asio cannot check types, each object gets its own strand, and each hand-over is a post.
@@ -237,7 +278,7 @@ bool strand::try_inline(void (*call)(void*), void* function) const {
   {
     const std::lock_guard guard{own.mutex};
     if (own.has_turn || !own.ready.empty()) return false;
-    own.has_turn = true;
+    own.has_turn = own.is_busy = true;
   }
   // This runs at once. The executor passes an exception to the caller of `io_context::run`.
   asio::dispatch(own.plain->context().get_executor(), [&] { turn{own, mode_}.run([&] { call(function); }); });

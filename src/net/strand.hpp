@@ -44,6 +44,12 @@ public:
 
   [[nodiscard]] const asio::any_io_executor& user_executor() const noexcept;
   [[nodiscard]] bool running_in_this_thread() const noexcept;
+  /// Returns true if the user's executor is known to be stopped.
+  [[nodiscard]] bool is_stopped() const noexcept;
+
+  /// Runs `what` on this strand without the user's executor, which may never run again: within this call, or else at
+  /// the end of the turn that is running. It overtakes posted handlers, but not earlier calls of this function.
+  void run_now(detail::task what) const;
 
   /// Returns an executor for the constructor of an object. The object then uses this strand in place of a new one.
   [[nodiscard]] asio::any_io_executor for_sharing() const;

@@ -48,20 +48,16 @@ node_core::node_core(node_settings settings, membership::tag_map tags, const joi
 // --- the modules ---
 
 /// Unknown topics of nodes come from later versions, and are ignored.
-bool node_core::on_event(const membership::event& what, time_point now, node_output& out) {
-  if (const auto* event = std::get_if<membership::user_event>(&what)) return !is_for_nodes(event->topic);
-  if (const auto* message = std::get_if<membership::message>(&what)) {
-    on_message(*message, now, out);
-    return !is_for_nodes(message->topic);
-  }
+void node_core::on_event(const membership::event& what, time_point now, node_output& out) {
+  if (std::holds_alternative<membership::user_event>(what) || std::holds_alternative<membership::gap>(what)) return;
+  if (const auto* message = std::get_if<membership::message>(&what)) return on_message(*message, now, out);
   if (const auto* query = std::get_if<membership::query>(&what)) {
-    if (!is_for_nodes(query->topic)) return true;
+    if (!is_for_nodes(query->topic)) return;
     const bool is_for_witness = query->topic == node_config::ping_topic && witnesses::is_question(*query);
     is_for_witness ? witnesses_.on_question(*query) : queries_.push_back(*query);
     needs_update_ = true;
-    return false;
+    return;
   }
-  if (std::holds_alternative<membership::gap>(what)) return true;
   needs_update_ = true;
   if (const auto hint = hint_of(what)) {
     pass_hint(*hint, out);
@@ -72,7 +68,6 @@ bool node_core::on_event(const membership::event& what, time_point now, node_out
   const auto* twins = std::get_if<membership::conflict>(&what);
   if (twins != nullptr && twins->first.id == settings_.id && twins->second.id == settings_.id)
     twins_.on_twin(settings_.id, twins->first.at == own_address_ ? twins->second.at : twins->first.at, now);
-  return true;
 }
 
 void node_core::on_message(const membership::message& said, time_point now, node_output& out) {

@@ -50,8 +50,7 @@ public:
             random draws);
 
   // --- the modules ---
-  /// Returns false if the event is a message between nodes, which the user does not receive.
-  [[nodiscard]] bool on_event(const membership::event& what, time_point now, node_output& out);
+  void on_event(const membership::event& what, time_point now, node_output& out);
   void on_event(const replication::event& what, time_point now, node_output& out);
   void on_reply(node_reply reply);
   /// Something else among the facts has changed, such as the keys.

@@ -128,6 +128,7 @@ membership::config membership_config_of(const node_config& node) {
   config.maps_bytes_max = node.maps_bytes_max;
   config.event_queue_max = node.events_max;
   config.event_queue_bytes_max = node.events_bytes_max;
+  config.accept = node.accept;
   config.log = node.log;
   config.keys = node.keys;
   return config;

@@ -53,7 +53,7 @@ artillery_library(replication
     views/broken_links.cpp views/failure_detector.cpp views/path_check.cpp views/probation.cpp views/probe_rounds.cpp views/write_throttle.cpp
     wire/client_message.cpp wire/message.cpp wire/peer_settings.cpp wire/put_series.cpp wire/record_limits.cpp
     client/io/client.cpp client/io/client_driver.cpp client/io/composed.cpp client/io/download.cpp client/io/lock.cpp
-    client/io/lock_acquirer.cpp model/lock_acquisition.cpp
+    client/io/lock_acquirer.cpp client/io/locked_work.cpp model/lock_acquisition.cpp
     client/io/object_handle.cpp client/io/object_operations.cpp client/io/session.cpp client/io/upload.cpp client/io/watch.cpp
     io/backup_job.cpp io/copier.cpp io/disk_session.cpp io/engine_writer.cpp io/read_front.cpp
     io/replica.cpp io/replica_driver.cpp io/store_session.cpp io/trim_heap.cpp io/memory_share.cpp

@@ -177,6 +177,30 @@ class Test(unittest.IsolatedAsyncioTestCase):
         with self.assertRaises(artillery.NotRunning):
             await bob.get("k")
 
+    async def test_a_full_queue_slows_the_sender_and_drops_nothing(self):
+        ann, bob = await self.node(expect=0), await self.node(expect=0, events_max=16)
+        receiver = bob.members()[0]
+        ann.add_seed(receiver.address)
+        await self.event(ann, EventKind.JOINED)
+        await self.event(bob, EventKind.JOINED)
+        for number in range(16):
+            await ann.send(receiver.id, "part", str(number))
+        with self.assertRaisesRegex(artillery.Error, "receiver's queue") as caught:
+            await ann.send(receiver.id, "part", "refused", timeout=0.5)
+        self.assertIs(caught.exception.status, Status.BUSY)
+        await ann.broadcast("news")
+        sends = asyncio.gather(*(ann.send(receiver.id, "part", str(number), timeout=PATIENCE, wait_for_room=True)
+                                 for number in range(16, 400)))
+        payloads = []
+        async with asyncio.timeout(PATIENCE):
+            while len(payloads) < 401:
+                event = await bob.next_event()
+                if event.kind in (EventKind.MESSAGE, EventKind.BROADCAST):
+                    payloads.append(event.payload)
+        await sends
+        payloads.remove(b"")  # the broadcast
+        self.assertEqual([int(each) for each in payloads], list(range(400)))
+
     async def test_a_directory_keeps_the_objects_and_serves_one_node(self):
         with tempfile.TemporaryDirectory() as folder:
             first = await self.node(directory=folder)

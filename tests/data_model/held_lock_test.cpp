@@ -50,6 +50,16 @@ TEST_CASE("a held lock excludes others until it is destroyed", "[locks]") {
   CHECK(acquire_job(chain).result.token() > token);
 }
 
+TEST_CASE("a lock that is taken just as the wait for it ends stays held", "[locks]") {
+  data_nodes chain{1};
+  // The wait ends a little later each time, so it ends at each step of the acquisition.
+  for (duration wait = 20us; wait < 30ms; wait += wait / 16) {
+    held_lock lock = acquire_job(chain, lasting().wait(wait)).result;
+    for (int reads = 0; lock && reads < 4; ++reads) REQUIRE(chain.read({"job"})[0].version == lock.token());
+    release_held(chain, lock);
+  }
+}
+
 TEST_CASE("a held lock reports its loss, and its release spares the next holder", "[locks]") {
   data_nodes chain{1};
   held_lock first = acquire_job(chain).result;

@@ -309,7 +309,9 @@ TEST_CASE("invalid queries fail with a defined error, and pending ones end with 
     membership::cluster idle{context.get_executor(), quick("idle")};
     idle.async_query("t", "x", {}, note);
     idle.async_answer({}, "x", note);
+    context.run();
     idle.async_next_answer(1, note);
+    context.restart();
     context.run();
     CHECK(errors == std::vector<std::error_code>{errc::not_running, errc::not_running, errc::invalid_argument});
   }

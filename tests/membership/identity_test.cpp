@@ -236,8 +236,7 @@ TEST_CASE("at equal incarnation left overrides failed, failed overrides suspect,
   CHECK(standing{1, 9, member_state::left} < standing{2, 0, member_state::alive});
 }
 
-TEST_CASE("a claim with another address at the same incarnation is ignored and reported as a conflict",
-          "[membership][identity]") {
+TEST_CASE("a claim with another address at the same incarnation is ignored", "[membership][identity]") {
   table t;
   const peer p = make_peer(1);
   t.meet(p);
@@ -248,13 +247,42 @@ TEST_CASE("a claim with another address at the same incarnation is ignored and r
   REQUIRE(t.core.table().find(p.id) != nullptr);
   CHECK(t.core.table().find(p.id)->facts->at == p.at);
   CHECK(t.out.count<membership::updated>() == 0);
-  CHECK(t.out.count<membership::conflict>() == 1);  // two members have the same id, or somebody claims so
+  CHECK(t.out.count<membership::conflict>() == 0);  // that takes an answer of both processes
 }
 
 TEST_CASE("a failure claim without name and address does not add an unknown member", "[membership][identity]") {
   table t;
   t.receive(make_peer(1).at, membership::gossip{}, {make_peer(2).claim(member_state::failed)});
   CHECK(t.core.table().size() == 0);
+}
+
+TEST_CASE("a member that crashes and returns under a new id is no conflict", "[membership][identity]") {
+  table t;
+  const peer crashed = make_peer(1);
+  peer returned = make_peer(2);
+  if (GENERATE(false, true)) returned.at = crashed.at;
+  // Either this node knew the former process under the name, or it is the returned member itself.
+  const bool is_observer = GENERATE(false, true);
+  const auto meet = [&](const peer& who) {
+    membership::claim said = who.claim();
+    said.facts = std::make_shared<const membership::facts>(
+        membership::facts{.name = is_observer ? "db" : t.core.self().name, .at = who.at, .tags = {}});
+    t.receive(who.at, membership::gossip{}, {said});
+  };
+  meet(crashed);
+  if (is_observer) {
+    t.answer(t.next_ping());
+    meet(returned);
+  }
+  for (int tick = 0; tick < 2'000 && t.state_of(crashed) != membership::member_state::failed; ++tick) {
+    for (const sent_datagram& ping : std::exchange(t.out.datagrams, {})) {
+      const auto* asked = std::get_if<membership::ping>(&ping.message.body);
+      if (asked != nullptr && asked->addressee == membership::address_tag(returned.id, returned.boot)) t.answer(ping);
+    }
+    t.pass(50ms);
+  }
+  CHECK(t.state_of(crashed) == membership::member_state::failed);
+  CHECK(t.out.count<membership::conflict>() == 0);
 }
 
 TEST_CASE("two members with the same name are reported as a conflict, and both stay members",
@@ -267,7 +295,11 @@ TEST_CASE("two members with the same name are reported as a conflict, and both s
     said.facts = std::make_shared<const membership::facts>(membership::facts{.name = name, .at = p.at, .tags = {}});
     return said;
   };
-  const auto meet = [&](const membership::claim& said) { t.receive(said.facts->at, membership::gossip{}, {said}); };
+  const auto meet = [&](const membership::claim& said) {
+    t.out.datagrams.clear();
+    t.receive(said.facts->at, membership::gossip{}, {said});
+    for (const sent_datagram& ping : t.out.all<membership::ping>()) t.answer(ping);
+  };
   const auto last_conflict = [&] { return std::get<membership::conflict>(t.out.events.back()); };
   meet(named(1, 7, "db"));
   meet(named(2, 9, "web"));

@@ -127,6 +127,13 @@ TEST_CASE("a message to one member and its receipt have the bytes that docs/inte
   CHECK(hex(buffer) + "7061796c6f6164" == "0b" + body);  // a frame's payload is not copied
   write_frame(buffer, cluster, false, receipt{.number = 300, .verdict = verdict::renumber, .highest = 5});
   CHECK(hex(buffer) == "0cac020305");
+  direct in_round = m;
+  in_round.round = 129;
+  write_frame(buffer, cluster, false, in_round);
+  CHECK(hex(buffer) == "158101" + body);
+  CHECK(std::get<direct>(read_frame(buffer, cluster, false).value.body).round == 129);
+  write_frame(buffer, cluster, false, receipt{.number = 300, .verdict = verdict::no_room, .highest = 5});
+  CHECK(hex(buffer) == "0cac020405");
 }
 
 TEST_CASE("a query and the replies to it have the bytes that docs/internals/membership.md shows",
@@ -309,7 +316,11 @@ TEST_CASE("a truncated or invalid message to one member is rejected, and so is a
   write_frame(whole, cluster, false, long_topic);
   CHECK(read_frame(whole, cluster, false).error == errc::malformed);
   write_frame(whole, cluster, false, receipt{.number = 1, .verdict = verdict::taken, .highest = 0});
-  whole[2] = std::byte{4};
+  whole[2] = std::byte{6};
+  CHECK(read_frame(whole, cluster, false).error == errc::malformed);
+  direct before_its_round = sound;
+  before_its_round.round = 2;
+  write_frame(whole, cluster, false, before_its_round);
   CHECK(read_frame(whole, cluster, false).error == errc::malformed);
 }
 

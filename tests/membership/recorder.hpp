@@ -81,7 +81,7 @@ struct peer {
         .about = id, .boot = boot, .incarnation = incarnation, .state = state, .accuser = {}, .facts = nullptr};
     if (state == membership::member_state::alive) {
       c.facts = std::make_shared<const membership::facts>(
-          membership::facts{.name = to_short_string(id), .at = at, .tags = {}});
+          membership::facts{.name = to_string(id).substr(24), .at = at, .tags = {}});
     }
     return c;
   }

@@ -294,8 +294,7 @@ TEST_CASE("a full event queue drops new events, and an overflow event in their p
   event_queue<int> events{2, [](std::uint64_t lost) { return -static_cast<int>(lost); }};
   std::vector<int> got;
   const auto next = [&] {
-    events.next(events.reserve(),
-                {[&](std::error_code error, int event) { got.push_back(error ? 1000 : event); }, io.get_executor()});
+    events.read({[&](std::error_code error, int event) { got.push_back(error ? 1000 : event); }, io.get_executor()});
     run_ready(io);
   };
   for (int i = 1; i <= 5; ++i) events.push(i);

@@ -95,12 +95,7 @@ public:
   template <class Token>
   auto async_next_event(Token&& token) {
     return detail::initiate<void(std::error_code, std::string)>(
-        std::forward<Token>(token), executor_, [state = state_](auto done) {
-          const auto number = state->events.reserve();
-          detail::on_cancel(done.slot(), state, [number](auto& self) { self.events.cancel(number); });
-          submit(state,
-                 [number, done = std::move(done)](auto& self) mutable { self.events.next(number, std::move(done)); });
-        });
+        std::forward<Token>(token), executor_, [state = state_](auto done) { state->events.read(std::move(done)); });
   }
   state& core_side() { return *state_; }
   std::shared_ptr<state> shared() { return state_; }
@@ -168,7 +163,7 @@ TEST_CASE("a driver passes datagrams and stream frames between its sockets and i
   CHECK(other.sees("down"));
 }
 
-TEST_CASE("a driver that is shut down still sends the frame of its last call", "[net][driver]") {
+TEST_CASE("a driver that is stopped or shut down still sends the frame of its last call", "[net][driver]") {
   asio::io_context io;
   runner one{io};
   runner other{io};
@@ -176,10 +171,17 @@ TEST_CASE("a driver that is shut down still sends the frame of its last call", "
       [&](parrot&, time_point, effects<std::string>& out) { out.open(1, other.object.core_side().streams_bound()); });
   REQUIRE(other.sees("got hello by stream"));
 
-  submit(one.object.shared(), [](auto& self) {
+  const auto say_bye = [](auto& self) {
     self.call([](parrot&, time_point, effects<std::string>& out) { out.send(connection::stream(1), as_bytes("bye")); });
-  });
-  one.object.core_side().shut_down();
+  };
+  SECTION("a stop waits for the calls that are queued") {
+    submit(one.object.shared(), say_bye);
+    one.object.core_side().stop_soon();
+  }
+  SECTION("a shutdown sends what the core has written") {
+    say_bye(one.object.core_side());
+    one.object.core_side().shut_down();
+  }
 
   CHECK(other.sees("got bye by stream"));
 }

@@ -52,8 +52,6 @@ struct subject {
   std::function<std::unique_ptr<Object>(asio::io_context&)> make;
   std::function<bool(Object&)> has_started;
   std::vector<std::string> directories = {};
-  /// False: if it is destroyed, they are unlocked by the next handlers, or with the context.
-  bool unlocks_with_run = true;
 };
 
 constexpr std::size_t all_handlers = 100'000;
@@ -80,12 +78,11 @@ bool ends_early(const subject<Object>& of, std::size_t before, ending how, std::
     for (const std::string& each : of.directories) CHECK((!ended || is_unlocked(each)));
   }
   object.reset();
+  for (const std::string& each : of.directories) CHECK(is_unlocked(each));
   if (how != ending::abandon) {
     REQUIRE(net::runs_until(*io, [&] { return ended.has_value(); }));
     INFO(ended->message());
     CHECK((*ended == asio::error::operation_aborted || *ended == errc::not_running));
-    if (!of.unlocks_with_run) net::run_ready(*io);
-    for (const std::string& each : of.directories) CHECK(is_unlocked(each));
     net::run_ready(*io);
   }
   io.reset();
@@ -348,5 +345,5 @@ TEST_CASE("a node with a directory can end at every step of its start and of its
     return config.expect == 1 ? one.status().chain == chain_state::formed : one.status().members == 1;
   };
   const std::string& home = config.directory;
-  sweep<node>({make, has_started, {home, home + "/chain", home + "/register"}, false});
+  sweep<node>({make, has_started, {home, home + "/chain", home + "/register"}});
 }

@@ -29,11 +29,15 @@
 /// completion handler of the token. So the operation itself can be implemented in a .cpp file, independently of the
 /// handler's type.
 ///
+/// The rule for cancellation: a call that is cancelled on its handler's executor, before the handler has run, consumes
+/// nothing. Asio's `||` discards the result of such a call. So a call that takes an item or acquires something decides
+/// its result in `completion::resume`, where no such cancellation can come between the decision and the handler.
+///
 /// Do not use this header directly. It is public only because the function templates that take a completion token need
 /// it.
 namespace artillery::detail {
 
-/// Type-erased handler that a `completion` points to. Both `post` and `drop` take ownership of the object.
+/// Type-erased handler that a `completion` points to. `post`, `call_now` and `drop` take ownership of the object.
 template <class... Values>
 class held_handler {
 public:
@@ -43,6 +47,10 @@ public:
 
   virtual void post(std::tuple<Values...>&& values) = 0;
   virtual void drop() noexcept = 0;
+  /// Posts a task, which may own this object, to the handler's executor. The default is for adapters without one.
+  virtual void schedule(task what) { what(); }
+  virtual void call_now(std::tuple<Values...>&& values) { post(std::move(values)); }
+  [[nodiscard]] virtual bool runs_on(const asio::any_io_executor& /*executor*/) const noexcept { return false; }
   [[nodiscard]] asio::cancellation_slot slot() const noexcept { return slot_; }
 
 protected:
@@ -84,11 +92,16 @@ public:
     values_.emplace(std::move(values));
     // Another thread may destroy this object as soon as it is posted.
     const auto work = std::move(work_);
-    const auto object_work = std::move(object_work_);
-    if constexpr (is_erased)
-      post_task(work.get_executor(), std::move(self));  // an any_io_executor takes no allocator
-    else
-      asio::post(work.get_executor(), task_with_allocator<Allocator>{std::move(self), allocator_});
+    post_to(work.get_executor(), std::move(self));
+  }
+  void schedule(task what) final { post_to(work_.get_executor(), std::move(what)); }
+  void call_now(std::tuple<Values...>&& values) final {
+    values_.emplace(std::move(values));
+    this->run();
+  }
+  [[nodiscard]] bool runs_on([[maybe_unused]] const asio::any_io_executor& executor) const noexcept final {
+    if constexpr (is_erased) return work_.get_executor() == executor;
+    return false;
   }
 
 protected:
@@ -106,6 +119,14 @@ protected:
 
 private:
   static constexpr bool is_erased = std::is_same_v<Executor, asio::any_io_executor>;
+
+  void post_to(const Executor& executor, task what) {
+    const auto object_work = std::move(object_work_);
+    if constexpr (is_erased)
+      post_task(executor, std::move(what));  // an any_io_executor takes no allocator
+    else
+      asio::post(executor, task_with_allocator<Allocator>{std::move(what), allocator_});
+  }
 
   asio::executor_work_guard<Executor> work_;
   // Set if the handler runs on another executor than the object. The operation continues on the object's executor, so
@@ -190,6 +211,8 @@ public:
   completion(Handler&& handler, const asio::any_io_executor& executor)
       : held_{held_handler_of<std::decay_t<Handler>, std::decay_t<Args>...>::make(
             std::decay_t<Handler>{std::forward<Handler>(handler)}, executor)} {}
+  /// Lets one operation pass its completion to another one as the token, without a second post.
+  completion(completion&& other, const asio::any_io_executor& /*executor*/) noexcept : completion{std::move(other)} {}
   /// Takes ownership of `held`.
   explicit completion(held_handler<std::decay_t<Args>...>* held) noexcept : held_{held} {}
   completion(completion&& other) noexcept : held_{std::exchange(other.held_, nullptr)} {}
@@ -215,6 +238,20 @@ public:
   void operator()(std::decay_t<Args>... args) {
     if (auto* held = std::exchange(held_, nullptr)) held->post({std::move(args)...});
   }
+
+  /// Posts `decide(completion)` to the handler's executor, and moves the handler there. There must be one.
+  template <class Decide>
+  void resume(Decide decide) {
+    auto* const held = held_;
+    held->schedule(
+        task::of([self = std::move(*this), decide = std::move(decide)]() mutable { decide(std::move(self)); }));
+  }
+  /// Returns true if the handler is known to run on this executor.
+  [[nodiscard]] bool runs_on(const asio::any_io_executor& executor) const noexcept {
+    return held_ != nullptr && held_->runs_on(executor);
+  }
+  /// Runs the handler within this call. Use it only as the last step of a task that was posted to its executor.
+  void call_now(std::decay_t<Args>&&... args) { std::exchange(held_, nullptr)->call_now({std::move(args)...}); }
 
 private:
   held_handler<std::decay_t<Args>...>* held_ = nullptr;
@@ -268,18 +305,58 @@ auto initiate(Token&& token, const asio::any_io_executor& executor, Initiation i
 /// Cancellation may be requested on any thread, long after the operation has ended, and even after the owner was
 /// destroyed. The slot's handler therefore holds only a weak pointer to the owner. The handler posts the call of
 /// `cancel`, so that `cancel` runs after the start of the operation. `cancel` must accept operations that have already
-/// ended.
+/// ended. `is_requested`, if given, is set at once.
 template <class Owner, class Cancel>
-void on_cancel(asio::cancellation_slot slot, const std::shared_ptr<Owner>& owner, Cancel cancel) {
+void on_cancel(asio::cancellation_slot slot, const std::shared_ptr<Owner>& owner, Cancel cancel,
+               std::shared_ptr<std::atomic<bool>> is_requested = nullptr) {
   if (!slot.is_connected()) return;
-  slot.assign([weak = std::weak_ptr<Owner>{owner}, cancel](asio::cancellation_type_t type) {
+  slot.assign([weak = std::weak_ptr<Owner>{owner}, cancel,
+               is_requested = std::move(is_requested)](asio::cancellation_type_t type) {
     if (type == asio::cancellation_type::none) return;
-    if (auto alive = weak.lock()) {
-      const asio::any_io_executor executor = alive->executor();
-      post_task(executor, task::of([alive = std::move(alive), cancel] { cancel(*alive); }));
-    }
+    if (is_requested != nullptr) *is_requested = true;
+    const auto alive = weak.lock();
+    if (alive == nullptr) return;
+    post_task(alive->executor(), task::of([weak, cancel] {
+                if (const auto still_alive = weak.lock()) cancel(*still_alive);
+              }));
   });
 }
+
+/// The completion of a call that acquires something, such as a lock. A cancellation overrules a success until the
+/// handler runs.
+template <class Result>
+class acquisition {
+public:
+  using done = completion<void(std::error_code, Result)>;
+
+  explicit acquisition(done when_over) : done_{std::move(when_over)} {}
+
+  explicit operator bool() const noexcept { return static_cast<bool>(done_); }
+  /// See `detail::on_cancel`.
+  template <class Owner, class Cancel>
+  void on_cancel(const std::shared_ptr<Owner>& owner, Cancel cancel) {
+    detail::on_cancel(done_.slot(), owner, std::move(cancel), is_cancelled_);
+  }
+
+  /// Completes the call. After a success, `settle(bool is_delivered)` runs just before the handler. If the result is
+  /// not delivered, `settle` or the result's destructor must give back what was acquired.
+  template <class Settle>
+  void operator()(std::error_code error, Result result, Settle settle) {
+    if (error || !done_) return done_(error, std::move(result));
+    done_.resume(
+        [is_cancelled = is_cancelled_, result = std::move(result), settle = std::move(settle)](done resumed) mutable {
+          const bool is_delivered = !*is_cancelled;
+          Settle{std::move(settle)}(is_delivered);  // frees its captures, since the handler may run for long
+          if (is_delivered) return resumed.call_now({}, std::move(result));
+          result = Result{};
+          resumed.call_now(asio::error::operation_aborted, Result{});
+        });
+  }
+
+private:
+  done done_;
+  std::shared_ptr<std::atomic<bool>> is_cancelled_ = std::make_shared<std::atomic<bool>>(false);
+};
 
 template <class Signature>
 class waiting_list;

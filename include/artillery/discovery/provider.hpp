@@ -58,9 +58,9 @@ public:
 
   /// Called once, before all other functions.
   virtual void start(provider_context context) = 0;
-  /// Called once, when the beacon ends. Cancel all timers and other operations. Later reports are ignored, from any
-  /// thread. If the provider may be destroyed after the beacon's execution context, also destroy the
-  /// `provider_context` here, and everything else that uses its executor.
+  /// Called once, when the beacon ends, perhaps on the thread that destroys it. Cancel all timers and other operations.
+  /// Later reports are ignored, from any thread. If the provider may be destroyed after the beacon's execution context,
+  /// also destroy the `provider_context` here, and everything else that uses its executor.
   virtual void stop() noexcept = 0;
 
   /// Makes a service known, or its new version: `what.instance` identifies it. Wildcard addresses in `what.endpoints`

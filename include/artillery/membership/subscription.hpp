@@ -11,15 +11,15 @@
 
 namespace artillery::membership {
 
-/// Receives the events of one topic separately from all other events. `cluster::subscribe` creates a subscription. Each
-/// subscription of a topic receives the topic's `user_event`s, `message`s and `query`s. While a topic has
-/// subscriptions, `cluster::async_next_event` does not return these events.
+/// Receives the events of one topic separately from all other events. `cluster::subscribe` and `node::subscribe` create
+/// a subscription. Each subscription of a topic receives the topic's `user_event`s, `message`s and `query`s. While a
+/// topic has subscriptions, `async_next_event` does not return these events.
 ///
 ///     auto prices = cluster.subscribe("prices");
 ///     const event what = co_await prices.async_next(use_awaitable);
 ///
 /// A subscription is move-only. The destructor ends the subscription and discards the events that were not fetched.
-/// After the last subscription of a topic has ended, `cluster::async_next_event` returns the topic's events again.
+/// After the last subscription of a topic has ended, `async_next_event` returns the topic's events again.
 /// Thread safety: all member functions may be called from any thread until the destructor begins. A subscription may
 /// outlive its cluster, but not the executor's context.
 class subscription {
@@ -32,7 +32,8 @@ public:
 
   /// Returns the next event of the topic, and waits for one if the queue is empty.
   /// Completes: with a `user_event`, `message` or `query`, in the order of arrival. If the queue was full
-  /// (`config::event_queue_max`), an `overflow` takes the place of the dropped events.
+  /// (`config::event_queue_max`), an `overflow` takes the place of the dropped events. Reliable messages are not
+  /// dropped: their senders wait until all subscriptions of the topic have room.
   /// Signature: void(std::error_code, event).
   /// Errors: the error of `cluster::async_run`, after the cluster has ended and the queue is empty;
   /// asio::error::operation_aborted.
@@ -52,6 +53,7 @@ public:
 
 private:
   friend class cluster;
+  friend struct embedding;
   struct inner;
   subscription(asio::any_io_executor executor, std::shared_ptr<inner> made)
       : executor_{std::move(executor)}, inner_{std::move(made)} {}

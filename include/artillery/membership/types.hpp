@@ -96,7 +96,8 @@ struct updated {
 };
 /// Two members are in conflict, which is a configuration error. Both continue to run. `first` is the member with the
 /// earlier boot. Every member, including the two involved, reports a conflict when it learns of it:
-/// - Two present members have the same name.
+/// - Two present members have the same name. This is reported once both have answered a ping, so a member that has
+///   crashed and returns under a new id causes no conflict.
 /// - Two present members advertise the same address. This is reported once both are known to run. The log then names
 ///   the address.
 /// - Two running processes have the same node id. The other members accept the process that was started later, and
@@ -115,7 +116,8 @@ struct user_event {
   std::uint64_t lamport = 0;
 };
 /// A message that another member sent only to this node, with `cluster::async_send`. Each message is delivered at most
-/// once. Reliable messages from one member are delivered in the order of sending.
+/// once. Reliable messages from one member are delivered in the order of sending, within each queue: a
+/// `subscription` does not wait for other topics.
 struct message {
   node_id origin;     ///< the sender
   std::string topic;  ///< at most `topic_size_max` bytes; may be empty
@@ -165,7 +167,7 @@ struct moved {
   endpoint after;   ///< the address that is advertised from now on
 };
 /// The application fetched events too slowly, so `lost` events were dropped at this point. Call `cluster::members()` to
-/// get the current state.
+/// get the current state. Reliable messages are never dropped.
 struct overflow {
   std::uint64_t lost = 0;  ///< number of dropped events
 };
@@ -184,6 +186,10 @@ struct send_options {
   membership::delivery delivery = delivery::reliable;  ///< whether the message may be lost
   /// Time limit for a reliable message (default: 10 s).
   duration timeout = std::chrono::seconds{10};
+  /// Lets a reliable message wait for its turn, within `timeout`, if `config::messages_max` or
+  /// `config::messages_bytes_max` is reached. Up to 1,024 messages wait for each member and topic, with their payloads.
+  /// By default, the call fails with `errc::would_overflow`.
+  bool wait_for_room = false;
 };
 
 /// Selects the members that receive a query. A member is selected if it has all of `tags`. If `members` is not empty,
@@ -428,8 +434,10 @@ struct config {
   /// be the same at all members, because a larger message closes its connection.
   std::size_t message_size_max = std::size_t{1} << 20U;
   /// @{
-  /// Limits for all reliable messages that are in progress: the number of messages, and the total size of their
-  /// payloads in bytes. When a limit is reached, `async_send` fails.
+  /// Limits for the unconfirmed reliable messages to one member on one topic: the number of messages, and the total
+  /// size of their payloads in bytes. When a limit is reached, `async_send` fails, or waits with
+  /// `send_options::wait_for_room`. All topics of a member share twice these limits, and all members eight times. Each
+  /// takes only as much as it leaves free, so a member or topic that is stuck does not block the others.
   std::size_t messages_max = 256;
   std::size_t messages_bytes_max = std::size_t{16} << 20U;
   /// @}
@@ -447,7 +455,8 @@ struct config {
   /// Maximum number of TCP streams that this node accepts at the same time. Further streams are closed.
   std::size_t streams_max = 64;
   /// Maximum number of events queued for the application. If the queue is full, new events are dropped, and one
-  /// `overflow` event takes their place.
+  /// `overflow` event takes their place. Messages count separately, against the same limit. Reliable ones are not
+  /// dropped: their senders wait.
   std::size_t event_queue_max = 4'096;
 
   /// Function that receives the log messages. If no function is set (default), nothing is logged.
@@ -458,9 +467,8 @@ struct config {
   /// part.
   std::shared_ptr<cluster_keys> keys = {};
 
-  /// Maximum size of all payloads in the queue of events, in bytes (default: 64 MiB). An event that does not fit is
-  /// dropped, as with `event_queue_max`. A single payload may be larger. The same limit applies to each subscription,
-  /// and to the answers of all open queries together.
+  /// Like `event_queue_max`, for the size of the payloads in bytes (default: 64 MiB). A single payload may be larger.
+  /// The same limit applies to each subscription, and to the answers of all open queries together.
   std::size_t event_queue_bytes_max = std::size_t{64} << 20U;
 
   // --- shared state: see shared_state.hpp ---

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -174,7 +175,8 @@ struct node_config {
 
   // --- limits ---
   /// Maximum number of events queued for the application, from 16 to 1,000,000. If the queue is full, new events are
-  /// dropped and counted in one `node_overflow`.
+  /// dropped and counted in one `node_overflow`. Messages count separately, against the same limit. Reliable ones are
+  /// not dropped: their senders wait. Each subscription has the same limits.
   std::size_t events_max = 4096;
   /// Maximum number of reads and writes that wait until the chain is formed, from 1 to 1,000,000. Further reads and
   /// writes fail with `errc::would_overflow`.
@@ -237,8 +239,7 @@ struct node_config {
   /// `discovery::config::interfaces`. If the list is empty (default), `interfaces_of_discovery` chooses them.
   std::vector<std::string> discovery_interfaces = {};
 
-  /// Maximum size of all payloads in the queue of events, in bytes (default: 64 MiB). An event that does not fit is
-  /// dropped, as with `events_max`. A single payload may be larger.
+  /// Like `events_max`, for the size of the payloads in bytes (default: 64 MiB). A single payload may be larger.
   std::size_t events_bytes_max = std::size_t{64} << 20U;
 
   /// Lowest beat, at most one hour: see `replication::replica_config::beat_min`. Set it alike at all nodes. With 0
@@ -273,6 +274,9 @@ struct node_config {
   /// With false, votes do not follow replicas, and do not move because of their zone. They still follow a resize, a
   /// drain and a removal. Set it alike at all nodes.
   bool replace_voters = true;
+  /// Function that decides whether this node accepts a member: see `membership::config::accept`. Its result must not
+  /// depend on `reserved_tags`. If no function is set (default), every member is accepted.
+  std::function<bool(const membership::member&)> accept = {};
 
   /// Returns `discovery_interfaces` if it is set. Otherwise returns loopback and the interface of `bind`, or an empty
   /// list (all interfaces) for a wildcard address or a relay. Pass the result to providers such as multicast DNS.

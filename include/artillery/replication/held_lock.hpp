@@ -1,9 +1,14 @@
 #pragma once
 
 #include <asio/any_io_executor.hpp>
+#include <asio/bind_cancellation_slot.hpp>
+#include <exception>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <system_error>
+#include <type_traits>
 #include <utility>
 
 #include "artillery/detail/async.hpp"
@@ -38,8 +43,23 @@ public:
   /// Returns the executor on which completion handlers run, unless they have one of their own.
   [[nodiscard]] const asio::any_io_executor& get_executor() const noexcept { return executor_; }
 
+  /// Runs `work`, an `asio::awaitable<void>`, while the lock is held. Cancels the work when `async_wait_lost` would
+  /// complete. Releases the lock when the work has ended, also by an exception. The work runs on a strand of the
+  /// handler's executor. Include `<asio/co_spawn.hpp>`, and keep this object until the call completes.
+  /// Completes: after the release, with the loss if there was one. If the lock was not acquired, or its session has
+  /// ended, the work does not start.
+  /// Signature: void(std::exception_ptr, std::optional<lock_loss>).
+  /// Errors: the exception of the work, except for `operation_aborted` after a loss. If the work has succeeded without
+  /// a loss: a `std::system_error` with the error of `async_release`.
+  /// Cancellation: all types. It cancels the work.
+  template <class Work, class Token>
+  auto async_hold(Work work, Token&& when_over) {
+    return asio::async_initiate<Token, hold_signature>(hold_initiation{this}, when_over, std::move(work));
+  }
+
   /// Waits until the holder must stop its work, as `object_operations::async_wait_lock_lost` does with
-  /// `lock_options::grace`. Keep this object until the work has stopped.
+  /// `lock_options::grace`. Keep this object until the work has stopped. In a coroutine, use `async_hold`: Asio's `||`
+  /// would keep waiting for this call after the work has thrown.
   /// Completes: at once if the lock was not acquired.
   /// Signature: void(std::error_code, lock_loss).
   /// Cancellation: all types. The lock stays held.
@@ -67,8 +87,33 @@ public:
 
 private:
   friend class lock_acquirer;
+  friend class locked_work;
   using loss_completion = detail::completion<void(std::error_code, lock_loss)>;
+  using hold_signature = void(std::exception_ptr, std::optional<lock_loss>);
+  using work_handler = asio::cancellation_slot_binder<std::function<void(std::exception_ptr)>, asio::cancellation_slot>;
+  using work_starter = std::function<void(const asio::any_io_executor&, work_handler)>;
 
+  struct hold_initiation {
+    using executor_type = asio::any_io_executor;
+    [[nodiscard]] executor_type get_executor() const noexcept { return lock->executor_; }
+
+    template <class Handler, class Work>
+    void operator()(Handler&& handler, Work work) const {
+      executor_type on = lock->executor_;
+      // The executor of a future, for example, cannot run a coroutine.
+      using own_executor = asio::associated_executor_t<std::decay_t<Handler>, executor_type>;
+      if constexpr (asio::can_query_v<own_executor, asio::execution::context_t>)
+        on = asio::get_associated_executor(handler, lock->executor_);
+      const auto start = [kept = std::make_shared<Work>(std::move(work))](const executor_type& at, work_handler then) {
+        co_spawn(at, std::move(*kept), std::move(then));
+      };
+      lock->start_hold(on, start, {std::forward<Handler>(handler), lock->executor_});
+    }
+
+    const held_lock* lock;
+  };
+
+  void start_hold(const asio::any_io_executor& on, work_starter start, detail::completion<hold_signature> done) const;
   static void start_wait_lost(const std::shared_ptr<session_binding>& holder, const bytes& name, const version& fence,
                               duration grace, loss_completion done);
   static void start_release(const std::shared_ptr<session_binding>& holder,

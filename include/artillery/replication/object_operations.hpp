@@ -63,7 +63,8 @@ void start_watch(access chain, key_range range, const read_options& options, com
 void start_open_session(access chain, const session_options& options, completion_with<client_session> when_over);
 void start_acquire_lock(access chain, bytes key, bytes value, const lock_options& options,
                         completion_with<held_lock> when_over);
-void start_lock(access chain, bytes key, bytes value, session_id holder, completion_with<version> when_over);
+void start_lock(access chain, bytes key, bytes value, std::shared_ptr<session_binding> holder,
+                completion_with<version> when_over);
 void start_wait_lock_lost(access chain, bytes key, const version& fence, std::shared_ptr<session_binding> holder,
                           duration grace, completion_with<lock_loss> when_over);
 void start_put_stream(access chain, bytes key, std::optional<std::uint64_t> size, const write_options& options,
@@ -392,11 +393,12 @@ public:
   /// Completes: with the object's version, which is a fencing token: each later holder gets a higher one.
   /// Signature: void(std::error_code, version).
   /// Errors: `errc::session_ended`, `errc::invalid_argument` (the key), `errc::too_large`, `errc::store_full`.
-  /// Cancellation: all types. The caller leaves the queue. The session may hold the lock all the same.
+  /// Cancellation: all types. The caller leaves the queue. If the call has taken the lock meanwhile, it is released
+  /// in the background. A lock that the session held before stays held.
   template <class Token>
   auto async_lock(bytes key, bytes value, const client_session& holder, Token&& token) {
     return begin<lock_signature>(std::forward<Token>(token), object_call_detail::start_lock, std::move(key),
-                                 std::move(value), holder.id());
+                                 std::move(value), holder.binding_);
   }
 
   /// Waits until the holder of a lock must stop its work: the session has ended, or the object no longer has the

@@ -132,7 +132,7 @@ public:
   /// Signature: void(std::error_code, std::uint64_t), with the term. Terms rise, but are not consecutive.
   /// Errors: `errc::unsupported_version` (before the first term only), `errc::would_overflow`, `errc::not_running`,
   /// `errc::invalid_configuration` (the node is a follower).
-  /// Cancellation: all types. It withdraws the candidacy.
+  /// Cancellation: all types. It withdraws the candidacy, and ends a term that no call has returned yet.
   template <class Token>
   auto async_lead(Token&& token) {
     return start<index_signature>(&start_lead, std::forward<Token>(token));

@@ -15,7 +15,7 @@ struct known_error {
   std::string_view word;
 };
 
-constexpr std::array<known_error, 49> known_errors{{
+constexpr std::array<known_error, 50> known_errors{{
     {errc::invalid_configuration, "invalid_configuration"},
     {errc::invalid_argument, "invalid_argument"},
     {errc::too_large, "too_large"},
@@ -65,6 +65,7 @@ constexpr std::array<known_error, 49> known_errors{{
     {errc::too_many_watches, "too_many_watches"},
     {errc::cross_slot, "cross_slot"},
     {errc::table_mismatch, "table_mismatch"},
+    {errc::receiver_full, "receiver_full"},
 }};
 
 std::string_view word_for(const std::error_code& error) {

@@ -17,23 +17,35 @@ namespace {
 
 using replication::disk_problem;
 
-/// Carries out the steps of one restore on the node's strand, in the order of its functions.
+/// Carries out the steps of one restore on the node's strand, in the order of its functions. It does not keep the node
+/// alive, and ends with it.
 class chain_restore : public std::enable_shared_from_this<chain_restore> {
 public:
-  chain_restore(std::shared_ptr<chains_driver> at, const restore_checks& checks, std::string path, backup_supplier from,
-                detail::completion<call_detail::restore_signature> done)
-      : driver_{std::move(at)},
+  chain_restore(const std::shared_ptr<chains_driver>& at, const restore_checks& checks, std::string path,
+                backup_supplier from, detail::completion<call_detail::restore_signature> done)
+      : driver_{at},
+        strand_{at->strand()},
         chain_{checks.chain},
-        staged_{std::make_shared<staged_replica>(driver_->folder(), checks, driver_->configuration().id,
-                                                 driver_->has_engines(), driver_->strand())},
+        staged_{
+            std::make_shared<staged_replica>(at->folder(), checks, at->configuration().id, at->has_engines(), strand_)},
         path_{std::move(path)},
         supplier_{std::move(from)},
         done_{std::move(done)} {}
+  chain_restore(const chain_restore&) = delete;
+  chain_restore& operator=(const chain_restore&) = delete;
+  ~chain_restore() {
+    mailbox_->close();
+    done_(asio::error::operation_aborted, {});
+  }
 
   void begin() { survey(&chain_restore::stage); }
 
 private:
   using next_step = void (chain_restore::*)(const call_result&);
+
+  void swap_replica(replica_swaps::kind how, next_step next) {
+    if (const auto driver = driver_.lock()) driver->swap_replica({how, chain_}, then(next));
+  }
 
   void stage(const call_result& found) {
     if (const disk_problem problem = staged_->checks().check_chain(found.surveyed)) return end(problem);
@@ -49,7 +61,7 @@ private:
   void close_replica(const call_result& found) {
     const disk_problem problem = staged_->check(found);
     if (problem || staged_->checks().how.is_dry_run) return end(problem);
-    driver_->swap_replica({replica_swaps::kind::close, chain_}, then(&chain_restore::install));
+    swap_replica(replica_swaps::kind::close, &chain_restore::install);
   }
 
   void install(const call_result& /*closed*/) {
@@ -57,13 +69,14 @@ private:
               [this](const disk_problem& problem) {
                 install_problem_ = problem;
                 is_installed_ = !problem;
-                driver_->swap_replica({replica_swaps::kind::open, chain_}, then(&chain_restore::restart));
+                swap_replica(replica_swaps::kind::open, &chain_restore::restart);
               });
   }
 
   void restart(const call_result& /*opened*/) {
     if (install_problem_) return end(install_problem_);
-    const auto own = driver_->replica_of(chain_);
+    const auto driver = driver_.lock();
+    const auto own = driver == nullptr ? nullptr : driver->replica_of(chain_);
     if (own == nullptr) return end({errc::not_serving, {}});
     // A replica sets a damaged log aside, and would restart the chain without data.
     if (own->status().last < staged_->result().info.last.seq) {
@@ -87,14 +100,12 @@ private:
       staged->clean_up();
       return disk_problem{};
     };
-    on_thread(clean_up, [this, error = problem.code, result](const disk_problem&) {
-      mailbox_->close();
-      done_(error, result);
-    });
+    on_thread(clean_up, [this, error = problem.code, result](const disk_problem&) { done_(error, result); });
   }
 
   void survey(next_step next) {
-    driver_->begin({operator_calls::kind::survey, clock::now() + chains_driver::survey_timeout}, then(next));
+    if (const auto driver = driver_.lock())
+      driver->begin({operator_calls::kind::survey, clock::now() + chains_driver::survey_timeout}, then(next));
   }
 
   [[nodiscard]] chains_driver::result_handler then(next_step next) {
@@ -104,23 +115,30 @@ private:
   }
 
   void on_thread(const std::function<disk_problem()>& work, const std::function<void(const disk_problem&)>& next) {
+    const auto driver = driver_.lock();
+    if (driver == nullptr) return;  // the next start cleans up
     const auto result = std::make_shared<disk_problem>();
     result->code = std::make_error_code(std::errc::not_enough_memory);  // stays if `work` throws
-    const auto error = net::detached_calls::run_alone(
-        driver_->strand(), [work, result] { *result = work(); },
-        [self = shared_from_this(), next, result] { next(*result); });
+    const auto error =
+        net::detached_calls::run_alone(strand_, driver->folder().locking([work, result] { *result = work(); }),
+                                       [self = shared_from_this(), next, result] { next(*result); });
     if (error) next({error, "no thread can be started for the restore: " + error.message()});
   }
 
   /// Returns a function with which another thread waits for the supplier.
   [[nodiscard]] replication::backup_reader::source blocking_source() {
-    return [to = mailbox_, weak = weak_from_this()](bytes& piece) -> std::error_code {
+    return [to = mailbox_, weak = weak_from_this(),
+            node = std::weak_ptr<void>{driver_}](bytes& piece) -> std::error_code {
       auto given = std::make_shared<std::promise<std::pair<std::error_code, bytes>>>();
       auto awaited = given->get_future();
       to->post([weak, given = std::move(given)] {
         if (const auto self = weak.lock())
           self->supplier_([given](std::error_code error, bytes next) { given->set_value({error, std::move(next)}); });
       });
+      // The thread keeps the directory locked, and the executor of a destroyed node may never run again.
+      while (awaited.wait_for(std::chrono::milliseconds{100}) == std::future_status::timeout) {
+        if (node.expired()) return asio::error::operation_aborted;
+      }
       try {
         auto [error, next] = awaited.get();
         piece = std::move(next);
@@ -131,12 +149,13 @@ private:
     };
   }
 
-  const std::shared_ptr<chains_driver> driver_;
+  const std::weak_ptr<chains_driver> driver_;
+  const net::strand strand_;
   const std::size_t chain_;
   const std::shared_ptr<staged_replica> staged_;
   const std::string path_;
   const backup_supplier supplier_;
-  const std::shared_ptr<net::mailbox> mailbox_ = net::mailbox::open(driver_->strand());
+  const std::shared_ptr<net::mailbox> mailbox_ = net::mailbox::open(strand_);
   detail::completion<call_detail::restore_signature> done_;
   disk_problem install_problem_;
   bool is_installed_ = false;

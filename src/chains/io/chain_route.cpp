@@ -81,17 +81,17 @@ std::shared_ptr<replication::replica> chain_route::replica() const {
 void chain_route::serve(std::shared_ptr<replication::replica> own, std::shared_ptr<replication::client> client) {
   detail::call_targets targets{reads_ == read_routing::own_replica ? own : nullptr, std::move(client), {}};
   if (reads_ == read_routing::round_robin) targets.reads = replication::routing::round_robin();
-  net::submit(calls_, [targets = std::move(targets)](detail::call_table& table) { table.serve(targets); });
+  net::submit_now(calls_, [targets = std::move(targets)](detail::call_table& table) { table.serve(targets); });
   const std::lock_guard guard{mutex_};
   own_.swap(own);  // the former one ends outside the lock
 }
 
 void chain_route::refuse(std::error_code why) {
-  net::submit(calls_, [why](detail::call_table& table) { why ? table.refuse(why) : table.wait_again(); });
+  net::submit_now(calls_, [why](detail::call_table& table) { why ? table.refuse(why) : table.wait_again(); });
 }
 
 void chain_route::close(std::error_code why) {
-  net::submit(calls_, [why](detail::call_table& table) { table.close(why); });
+  net::submit_now(calls_, [why](detail::call_table& table) { table.close(why); });
   std::shared_ptr<replication::replica> former;
   const std::lock_guard guard{mutex_};
   own_.swap(former);

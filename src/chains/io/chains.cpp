@@ -38,10 +38,13 @@ template <class Request = operator_calls::request, class Completion, class Finis
 void begin_call(const call_detail::chains_at& at, const Request& asked, Completion done, Finish finish) {
   if (at == nullptr) return finish(done, call_result{0, errc::invalid_configuration});
   const auto driver = std::static_pointer_cast<chains_driver>(at);
-  net::dispatch_task(driver->strand(),
-                     detail::task::of([driver, asked, finish, kept = std::make_shared<Completion>(std::move(done))] {
-                       driver->begin(asked, [kept, finish](call_result result) { finish(*kept, std::move(result)); });
-                     }));
+  // A queued call must not keep the node alive.
+  auto begin = [weak = std::weak_ptr{driver}, asked, finish, kept = std::make_shared<Completion>(std::move(done))] {
+    const auto alive = weak.lock();
+    if (alive == nullptr) return finish(*kept, call_result{0, asio::error::operation_aborted});
+    alive->begin(asked, [kept, finish](call_result result) { finish(*kept, std::move(result)); });
+  };
+  net::dispatch_task(driver->strand(), detail::task::of(std::move(begin)));
 }
 
 }  // namespace

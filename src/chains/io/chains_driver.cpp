@@ -55,11 +55,19 @@ chains_driver::~chains_driver() {
   post_.close();
 }
 
+std::vector<net::strand> chains_driver::strands() const {
+  std::vector<net::strand> all;
+  all.reserve(chains_.count);
+  for (std::size_t chain = 0; chain < chains_.count; ++chain) all.emplace_back(clients_.executor_of(chain));
+  return all;
+}
+
 // --- life ---
 
 void chains_driver::start(node_parts parts) {
   parts_ = std::move(parts);
   post_.start(parts_.on_strand->owner());
+  folder_.set_lock(parts_.directory_lock);
   for (std::size_t i = 0; i < chains_.count; ++i) {
     if (router_->routes()[i]->is_used()) clients_.note_use(i);
   }
@@ -297,9 +305,8 @@ void chains_driver::perform(const action::store_cluster& what) {
   const auto then = [this, post = post_, problem] {
     post([this, problem] { input([&] { core_.on_cluster_stored(*problem, clock::now()); }); });
   };
-  if (net::detached_calls::run(
-          strand_, [folder = folder_, what, problem] { *problem = folder.store_cluster(what); }, then))
-    then();
+  const auto store = [folder = folder_, what, problem] { *problem = folder.store_cluster(what); };
+  if (net::detached_calls::run(strand_, folder_.locking(store), then)) then();
 }
 
 void chains_driver::perform(const action::halt& /*what*/) {

@@ -31,6 +31,8 @@ public:
                 std::shared_ptr<replication::chain_access> root);
   ~chains_driver() override;
 
+  [[nodiscard]] std::vector<net::strand> strands() const override;
+
   void start(node_parts parts) override;
   void on_event(const membership::event& what) override;
   void leave(const leave_options& how, std::function<void(std::error_code)> done) override;
@@ -113,7 +115,7 @@ private:
   const node_config node_;
   const config chains_;
   const std::shared_ptr<chains::table> table_;
-  const chains_folder folder_;
+  chains_folder folder_;
   const strand_poster post_;
   const std::shared_ptr<router> router_;
   backup_transfers backups_{strand_.user_executor(), node_};

@@ -2,6 +2,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <system_error>
@@ -17,6 +19,13 @@ class chains_folder {
 public:
   chains_folder(std::string node_directory, std::size_t count, bool has_root)
       : directory_{std::move(node_directory)}, count_{count}, has_root_{has_root} {}
+
+  void set_lock(std::weak_ptr<void> of_directory) noexcept { lock_ = std::move(of_directory); }
+  /// Returns a job that keeps the node's directory locked until it is destroyed. Use it for each write on another
+  /// thread, which may outlast the node.
+  [[nodiscard]] std::function<void()> locking(std::function<void()> job) const {
+    return [kept = lock_.lock(), job = std::move(job)]() mutable { std::exchange(job, {})(); };
+  }
 
   /// Also refuses a directory that was used with another number of chains, or another kind of table.
   [[nodiscard]] std::string read(stored_layout& into) const;
@@ -50,6 +59,7 @@ private:
   std::string directory_;
   std::size_t count_;
   bool has_root_;
+  std::weak_ptr<void> lock_;
 };
 
 }  // namespace artillery::chains

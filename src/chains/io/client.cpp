@@ -77,7 +77,7 @@ public:
   void stop(std::error_code why) {
     on_strand_.stop();
     driver_.stop([] {});
-    replication::client_driver::of(root_)->shut_down();
+    replication::client_driver::of(root_)->stop_soon();
     done_(why);
   }
 

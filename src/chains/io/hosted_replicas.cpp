@@ -25,11 +25,6 @@ struct replica_parts {
   std::optional<replication::replica> here{};
 };
 
-struct opened_store {
-  std::shared_ptr<replication::store> objects;
-  std::string failure = "`open_store` has returned no store";
-};
-
 log_sink log_of_chain(const log_sink& all, std::size_t chain) {
   if (!all) return {};
   return [all, start = "chain " + std::to_string(chain) + ": "](log_level level, std::string_view component,
@@ -68,7 +63,8 @@ hosted_replicas::hosted_replicas(const node_config& node, const config& chains, 
                 if (!is_stopping_) notify_.failed(error);
               }),
               port_->user_executor()});
-  static_cast<void>(net::detached_calls::run(on_strand_.strand(), [folder] { folder.finish_erasures(); }, [] {}));
+  static_cast<void>(
+      net::detached_calls::run(on_strand_.strand(), folder.locking([folder] { folder.finish_erasures(); }), [] {}));
 }
 
 hosted_replicas::~hosted_replicas() {
@@ -83,8 +79,9 @@ void hosted_replicas::start(const action::start_replica& what) {
 }
 
 void hosted_replicas::open_store(const action::start_replica& what) {
-  const auto opened = std::make_shared<opened_store>();
-  const auto open = [opened, opener = chains_.open_store, path = folder_.engine_of(what.chain)] {
+  replicas_[what.chain].opening = std::make_shared<opened_store>();
+  auto open = [opened = replicas_[what.chain].opening, opener = chains_.open_store,
+               path = folder_.engine_of(what.chain)] {
     try {
       if (const auto error = net::make_directories(path)) throw std::system_error{error, "cannot create " + path};
       opened->objects = opener(path);
@@ -92,13 +89,16 @@ void hosted_replicas::open_store(const action::start_replica& what) {
       opened->failure = std::string{"its store cannot be opened: "} + failed.what();
     }
   };
-  const auto then = [this, what, opened] {
+  const auto then = [this, what] {
+    const auto opened = std::exchange(replicas_[what.chain].opening, nullptr);
+    if (opened == nullptr) return;  // the node stops
     if (erased_.contains(what.chain)) return erase_folder(what.chain, {opened, &opened->objects});
     if (opened->objects != nullptr) return run(what, std::move(opened->objects));
     replicas_[what.chain] = {.failure = opened->failure, .unopened = what};
     notify_.changed();
   };
-  if (const auto error = net::detached_calls::run(on_strand_.strand(), open, [post = post_, then] { post(then); }))
+  if (const auto error = net::detached_calls::run(on_strand_.strand(), folder_.locking(std::move(open)),
+                                                  [post = post_, then] { post(then); }))
     replicas_[what.chain] = {.failure = "no thread can be started to open its store: " + error.message(),
                              .unopened = what};
 }
@@ -178,7 +178,9 @@ void hosted_replicas::erase_folder(std::size_t chain,
   if (*objects != nullptr) {
     const auto again = [this, chain, objects] { erase_folder(chain, objects); };
     const auto close = [objects] { objects->reset(); };
-    if (!net::detached_calls::run_alone(on_strand_.strand(), close, [post = post_, again] { post(again); })) return;
+    if (!net::detached_calls::run_alone(on_strand_.strand(), folder_.locking(close),
+                                        [post = post_, again] { post(again); }))
+      return;
   }
   replicas_.at(chain).is_released = true;
   if (!erased_.contains(chain)) return;
@@ -193,7 +195,8 @@ void hosted_replicas::erase_folder(std::size_t chain,
     objects->reset();
     if (what.deletes_folder) *problem = folder.erase(what.chain);
   };
-  const auto error = net::detached_calls::run(on_strand_.strand(), remove, [post = post_, then] { post(then); });
+  const auto error =
+      net::detached_calls::run(on_strand_.strand(), folder_.locking(remove), [post = post_, then] { post(then); });
   if (error) replicas_.at(chain).failure = "no thread can be started to delete its folder: " + error.message();
 }
 
@@ -201,6 +204,7 @@ void hosted_replicas::stop(std::function<void()> done) {
   is_stopping_ = true;
   port_->shut_down();
   questions_.clear();
+  for (auto& [chain, own] : replicas_) own.opening.reset();
   if (running_ == 0) return done();
   on_stopped_.push_back(std::move(done));
   for (auto& [chain, own] : replicas_) own.cancellation->emit(asio::cancellation_type::all);

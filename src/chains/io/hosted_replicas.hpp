@@ -53,6 +53,10 @@ public:
   void describe(facts& into, bool counts_objects) const;
 
 private:
+  struct opened_store {
+    std::shared_ptr<replication::store> objects;
+    std::string failure = "`open_store` has returned no store";
+  };
   struct entry {
     std::shared_ptr<replication::replica> replica{};  // also owns its store and its seat; null unless it runs
     std::shared_ptr<asio::cancellation_signal> cancellation = std::make_shared<asio::cancellation_signal>();
@@ -62,6 +66,7 @@ private:
     std::optional<action::start_replica> unopened{};  // its store is tried again
     bool is_released = false;                         // the replica has ended, and is destroyed
     bool had_damaged_log = false;
+    std::shared_ptr<opened_store> opening{};  // not in a posted function, which a stopped executor would keep
   };
 
   void open_store(const action::start_replica& what);

@@ -69,7 +69,7 @@ std::error_code replica_port::on_start() {
   return failure_;
 }
 
-void replica_port::on_stop(std::error_code /*why*/) {
+void replica_port::on_release() {
   backups_.stop();
   link_driver_->shut_down();
 }

@@ -43,7 +43,8 @@ private:
   };
 
   std::error_code on_start() override;
-  void on_stop(std::error_code why) override;
+  void on_release() override;
+  void on_stop(std::error_code /*why*/) override {}
   void core_receive(const connection& from, const bytes& message, time_point now) override;
   void core_link(const connection& which, link_state became, time_point now) override;
   void core_completed(operation /*op*/, std::error_code /*error*/, time_point /*now*/) override {}

@@ -5,6 +5,7 @@
 #include <mutex>
 
 #include "chains/io/gathering.hpp"
+#include "net/outlet.hpp"
 
 namespace artillery::chains {
 
@@ -14,12 +15,12 @@ public:
   using completion = detail::completion<void(std::error_code, chain_changes)>;
 
   watch_set(const std::vector<replication::object_handle>& chains, const replication::key_range& range,
-            std::vector<replication::version> after)
-      : executor_{chains.at(0).get_executor()}, reported_{std::move(after)} {
-    if (reported_.size() != chains.size()) return;
+            const std::vector<replication::version>& after)
+      : executor_{chains.at(0).get_executor()}, batches_{fetched{after}, 1} {
+    if (after.size() != chains.size()) return;
     for (std::size_t i = 0; i < chains.size(); ++i) {
-      watches_.push_back(chains[i].watch(range, reported_[i]));
-      idle_.push_back(i);
+      watches_.push_back(chains[i].watch(range, after[i]));
+      batches_.change([i](fetched& all) { all.idle.push_back(i); });
     }
   }
 
@@ -28,59 +29,53 @@ public:
   void next(completion done) {
     const std::lock_guard guard{mutex_};
     if (watches_.empty()) return done(errc::invalid_argument, {});
-    if (done_) return done(errc::already_running, {});
-    detail::on_cancel(done.slot(), shared_from_this(), [call = ++calls_](watch_set& self) { self.cancel(call); });
-    done_ = std::move(done);
-    for (const std::size_t chain : std::exchange(idle_, {})) {
+    std::vector<std::size_t> idle;
+    // In one step: otherwise a call could take the last batch in between, and its chain would not be asked again.
+    batches_.change([&](fetched& all) {
+      idle.swap(all.idle);
+      batches_.read(std::move(done));
+    });
+    for (const std::size_t chain : idle) {
       watches_[chain].async_next(
           [weak = weak_from_this(), chain](std::error_code error, replication::change_batch batch) {
-            if (const auto alive = weak.lock()) alive->take(error, {chain, std::move(batch)});
+            const auto alive = weak.lock();
+            if (alive == nullptr) return;
+            alive->batches_.change(
+                [&](fetched& all) { all.ready.emplace_back(error, chain_changes{chain, std::move(batch)}); });
           });
     }
-    report();
   }
 
   void close() {
     const std::lock_guard guard{mutex_};
-    done_(asio::error::operation_aborted, {});
+    batches_.close(asio::error::operation_aborted);
     watches_.clear();
   }
 
   [[nodiscard]] std::vector<replication::version> position() const {
-    const std::lock_guard guard{mutex_};
-    return reported_;
+    return batches_.inspect([](const fetched& all) { return all.reported; });
   }
 
 private:
-  void cancel(std::uint64_t call) {
-    const std::lock_guard guard{mutex_};
-    if (call == calls_) done_(asio::error::operation_aborted, {});
-  }
+  struct fetched {
+    [[nodiscard]] bool empty() const noexcept { return ready.empty(); }
+    [[nodiscard]] net::taken<chain_changes> take() {
+      auto first = std::move(ready.front());
+      ready.pop_front();
+      if (!first.first) reported[first.second.chain] = first.second.batch.position;
+      idle.push_back(first.second.chain);
+      return first;
+    }
 
-  void take(std::error_code error, chain_changes changes) {
-    const std::lock_guard guard{mutex_};
-    ready_.emplace_back(error, std::move(changes));
-    report();
-  }
-
-  /// Call this under the mutex.
-  void report() {
-    if (!done_ || ready_.empty()) return;
-    auto [error, changes] = std::move(ready_.front());
-    ready_.pop_front();
-    if (!error) reported_[changes.chain] = changes.batch.position;
-    idle_.push_back(changes.chain);
-    done_(error, std::move(changes));
-  }
+    std::vector<replication::version> reported;
+    std::vector<std::size_t> idle{};  // chains whose watch has no call, and no result in `ready`
+    std::deque<std::pair<std::error_code, chain_changes>> ready{};
+  };
 
   const asio::any_io_executor executor_;
-  mutable std::mutex mutex_;
-  std::vector<replication::watch> watches_;
-  std::vector<replication::version> reported_;
-  std::vector<std::size_t> idle_;  // chains whose watch has no call, and no result in `ready_`
-  std::deque<std::pair<std::error_code, chain_changes>> ready_;
-  completion done_;
-  std::uint64_t calls_ = 0;
+  net::outlet<chain_changes, fetched> batches_;
+  std::mutex mutex_;
+  std::vector<replication::watch> watches_;  // guarded by the mutex
 };
 
 watch_all::watch_all(const std::vector<replication::object_handle>& chains, const replication::key_range& range,

@@ -96,9 +96,7 @@ void beacon::stop_browse(std::string_view type) {
 
 void beacon::start_next_event(const std::shared_ptr<state>& self,
                               detail::completion<void(std::error_code, event)> done) {
-  const auto number = self->events.reserve();
-  detail::on_cancel(done.slot(), self, [number](state& of) { of.events.cancel(number); });
-  net::submit(self, [number, done = std::move(done)](state& of) mutable { of.events.next(number, std::move(done)); });
+  self->events.read(std::move(done));
 }
 
 void beacon::start_seek(const std::shared_ptr<state>& self, std::string type, duration timeout,

@@ -60,11 +60,7 @@ beacon::state::state(asio::any_io_executor executor, config given, const core_co
       options{std::move(given)},
       node{of_core.node},
       sound{detail::mix64(seed)},
-      events{options.event_queue_max,
-             [this](std::uint64_t count) {
-               events_lost.fetch_add(count, std::memory_order_relaxed);
-               return event{overflow{count}};
-             }},
+      events{options.event_queue_max, [](std::uint64_t lost) { return event{overflow{lost}}; }},
       others{options.providers} {}
 
 std::error_code beacon::state::on_start() {
@@ -148,9 +144,12 @@ void beacon::state::receive(std::uint64_t interface_index, const endpoint& from,
   }
 }
 
-void beacon::state::on_stop(std::error_code why) {
+void beacon::state::on_release() {
   others.stop();
   if (sockets) sockets->close();
+}
+
+void beacon::state::on_stop(std::error_code why) {
   sound.stop();
   events.close(why);
   withdrawing.close(why);
@@ -159,7 +158,7 @@ void beacon::state::on_stop(std::error_code why) {
 
 void beacon::state::on_event(core_event what) {
   if (auto* fact = std::get_if<event>(&what)) {
-    events.push(std::move(*fact));
+    if (!events.push(std::move(*fact))) events_lost.fetch_add(1, std::memory_order_relaxed);
   } else if (const auto* gone = std::get_if<withdrawn>(&what)) {
     withdrawn_in_part(gone->instance);
   } else if (const auto* widened = std::get_if<seek_widened>(&what)) {

@@ -100,6 +100,7 @@ private:
 
   std::error_code on_start() override;
   [[nodiscard]] std::error_code open_links();
+  void on_release() override;
   void on_stop(std::error_code why) override;
   void on_event(core_event what) override;
   void after_input(time_point now) override;

@@ -44,9 +44,7 @@ void cluster::start_run(const std::shared_ptr<state>& self, detail::completion<v
 
 void cluster::start_next_event(const std::shared_ptr<state>& self,
                                detail::completion<void(std::error_code, event)> done) {
-  const auto number = self->events.reserve();
-  detail::on_cancel(done.slot(), self, [number](state& of) { of.events.cancel(number); });
-  net::submit(self, [number, done = std::move(done)](state& of) mutable { of.events.next(number, std::move(done)); });
+  self->events.read(std::move(done));
 }
 
 void cluster::start_ready(const std::shared_ptr<state>& self,
@@ -97,7 +95,7 @@ void cluster::start_broadcast(const std::shared_ptr<state>& self, tag_map tags, 
 void cluster::start_send(const std::shared_ptr<state>& self, const node_id& to, std::string topic, bytes payload,
                          const send_options& how, detail::completion<void(std::error_code)> done) {
   const auto number = self->sending.reserve();
-  detail::on_cancel(done.slot(), self, [number](state& of) { of.sending.cancel(number); });
+  detail::on_cancel(done.slot(), self, [number, to](state& of) { of.cancel_send(number, to); });
   net::submit(self, [number, to, topic = std::move(topic), payload = std::move(payload), how,
                      done = std::move(done)](state& of) mutable {
     of.send(number, to, std::move(topic), std::move(payload), how, std::move(done));
@@ -107,24 +105,25 @@ void cluster::start_send(const std::shared_ptr<state>& self, const node_id& to, 
 void cluster::start_query(const std::shared_ptr<state>& self, std::string topic, bytes payload, query_options options,
                           detail::completion<void(std::error_code, std::uint64_t)> done) {
   const auto number = self->answers.reserve();
+  detail::acquisition<std::uint64_t> caller{std::move(done)};
+  caller.on_cancel(self, [](state&) {});  // the call does not wait
+  const auto settle = [weak = std::weak_ptr{self}, number](bool is_delivered) {
+    if (const auto alive = is_delivered ? nullptr : weak.lock()) alive->drop_query(number);
+  };
   net::submit(self, [number, topic = std::move(topic), payload = std::move(payload), options = std::move(options),
-                     done = std::move(done)](state& of) mutable {
+                     caller = std::move(caller), settle](state& of) mutable {
     const auto error = of.query(number, std::move(topic), std::move(payload), options);
-    done(error, error ? 0 : number);
+    caller(error, error ? 0 : number, settle);
   });
 }
 
 void cluster::start_next_answer(const std::shared_ptr<state>& self, std::uint64_t query,
                                 detail::completion<void(std::error_code, query_progress)> done) {
-  const auto number = self->answers.reserve();
-  detail::on_cancel(done.slot(), self, [number](state& of) { of.answers.cancel(number); });
-  net::submit(self, [query, number, done = std::move(done)](state& of) mutable {
-    of.answers.next(query, number, std::move(done));
-  });
+  self->answers.read(query, std::move(done));
 }
 
 void cluster::drop_query(std::uint64_t query) {
-  net::submit(state_, [query](state& self) { self.drop_query(query); });
+  state_->drop_query(query);
 }
 
 void cluster::start_answer(const std::shared_ptr<state>& self, const node_id& asker, std::uint64_t number,
@@ -240,6 +239,17 @@ void cluster::visit_metrics(const metric_sink& visit) const {
 
 void cluster::metrics(const metric_visitor& visit) const {
   visit_metrics(detail::names_and_values(visit));
+}
+
+const net::strand& embedding::strand_of(const cluster& of) noexcept {
+  return of.state_->executor();
+}
+
+void embedding::divert_events(cluster& of, event_diversion how, detail::completion<void()> done) {
+  net::submit(of.state_, [how = std::move(how), done = std::move(done)](auto& self) mutable {
+    self.events.divert(std::move(how));
+    done();
+  });
 }
 
 void embedding::end_sharing(cluster& of, std::error_code why) {

@@ -8,7 +8,6 @@
 #include <span>
 
 #include "membership/io/member_snapshot.hpp"
-#include "membership/messaging/event_size.hpp"
 
 namespace artillery::membership {
 namespace {
@@ -17,6 +16,8 @@ namespace {
 static_assert(map_frame_size_max >= 4 * push_pull_frame_size);
 /// Number of broadcasts that wait for room; further ones are refused.
 constexpr std::size_t broadcasts_waiting_max = 1'024;
+/// Sends of one turn share a system call. A long series is split, so that the receiver can begin with its first part.
+constexpr std::size_t sends_per_batch_max = 32;
 /// Most bytes of the frame of a message or an event without its payload, including the tags of a group.
 constexpr std::size_t message_frame_overhead_max = 1'024;
 
@@ -58,16 +59,19 @@ cluster::state::state(asio::any_io_executor executor, config given, identity ide
       options{std::move(given)},
       who{identity},
       seen{driver::core()},
+      answers{options.event_queue_bytes_max},
       maps{std::make_shared<map_service>(driver::executor())},
       map_file{*this, options.map_file},
-      events{options.event_queue_max, [](std::uint64_t lost) { return event{overflow{lost}}; },
-             options.event_queue_bytes_max, payload_size_of},
-      answers{options.event_queue_bytes_max},
-      address_{*this, options.advertise.without_scope(), options.advertise_interface} {}
+      events{user_executor(), options},
+      address_{*this, options.advertise.without_scope(), options.advertise_interface} {
+  mutable_core().set_queues([this](const std::string& topic) { return events.queue_of(topic); });
+  mutable_core().batch_inputs();
+}
 
 /// If the context is destroyed before it stops the driver, waiting handlers that own a handle must still be released.
 cluster::state::~state() {
-  if (!stopped()) maps->close(asio::error::operation_aborted);
+  maps->close(asio::error::operation_aborted);
+  events.close(asio::error::operation_aborted);
 }
 
 std::error_code cluster::state::on_start() {
@@ -93,20 +97,21 @@ std::error_code cluster::state::on_start() {
   return {};
 }
 
-void cluster::state::on_stop(std::error_code why) {
+void cluster::state::on_release() {
   map_file.stop();
+  if (group_ != nullptr) group_->close();
+  if (interfaces_ != nullptr) interfaces_->close();
+  if (names_ != nullptr) names_->stop();
+  if (snapshot_ != nullptr) snapshot_->stop();
+}
+
+void cluster::state::on_stop(std::error_code why) {
   end_sharing(why);
-  events.close(why);
   starting.close(why);
   joining.close(why);
   leaving.close(why);
   sending.close(why);
   answers.close(why);
-  topics.close(why);
-  if (group_ != nullptr) group_->close();
-  if (interfaces_ != nullptr) interfaces_->close();
-  if (names_ != nullptr) names_->stop();
-  if (snapshot_ != nullptr) snapshot_->stop();
   for (waiting_broadcast& one : std::exchange(broadcasts_, {})) one.waiting(why);
 }
 
@@ -118,7 +123,17 @@ std::string cluster::state::seed_to_report(const silent_seed& which) const {
   return name.empty() ? name : name + " (" + to_string(which.at) + ")";
 }
 
+void cluster::state::after_read(const connection& /*from*/) {
+  end_batch();
+}
+
+void cluster::state::end_batch() {
+  unsent_ = 0;
+  call([](core_type& c, time_point now, effects<event>& out) { c.end_batch(now, out); });
+}
+
 void cluster::state::after_input(time_point now) {
+  if (is_sending_) return;
   core_type& changed = mutable_core();
   for (driver_notice& one : changed.take_notices()) on_notice(std::move(one), now);
   seen.foreign(problems_.foreign(now));
@@ -156,6 +171,7 @@ void cluster::state::after_input(time_point now) {
 void cluster::state::on_notice(driver_notice what, time_point now) {
   if (const auto* sent = std::get_if<finished_call>(&what))
     return static_cast<void>(sending.complete(sent->call, sent->error));
+  if (const auto* dropped = std::get_if<dropped_message>(&what)) return events.note_loss(dropped->topic);
   if (auto* progress = std::get_if<query_news>(&what)) return answers.push(std::move(*progress));
   if (const auto* written = std::get_if<finished_write>(&what))
     return maps->finish_write(written->call, written->error);
@@ -281,22 +297,34 @@ void cluster::state::cancel_broadcast(std::uint64_t number) {
 }
 
 /// Registers the completion before the core sends the message, since it may have ended when that call returns.
-void cluster::state::send(std::uint64_t number, const node_id& to, std::string topic, bytes payload,
+void cluster::state::send(std::uint64_t number, const node_id& to, std::string&& topic, bytes&& payload,
                           const send_options& how, done waiting) {
   sending.add(number, std::move(waiting));
   std::error_code error;
+  is_sending_ = true;
   const bool ran = call([&](core_type& c, time_point now, effects<event>& out) {
     error = c.send(number, to, std::move(topic), std::move(payload), how, now, out);
   });
+  is_sending_ = false;
   if (!ran) error = ended();
   if (error) sending.complete(number, error);
+  if (++unsent_ == sends_per_batch_max) return send_at_once([this] { end_batch(); });
+  if (unsent_ > 1) return;
+  net::hand_over(executor(), [weak = weak_from_this()] {
+    const auto self = std::static_pointer_cast<state>(weak.lock());
+    if (self != nullptr && self->unsent_ != 0) self->send_at_once([&] { self->end_batch(); });
+  });
+}
+
+void cluster::state::cancel_send(std::uint64_t number, const node_id& to) {
+  if (!sending.cancel(number)) return;
+  call([&](core_type& c, time_point now, effects<event>& out) { c.withdraw(number, to, now, out); });
 }
 
 /// Opens the stream of answers before the core sends the query, since it may have ended when that call returns.
 std::error_code cluster::state::query(std::uint64_t number, std::string topic, bytes payload,
                                       const query_options& how) {
-  if (answers.size() >= options.queries_max) return errc::would_overflow;
-  answers.open(number);
+  if (!answers.open(number, options.queries_max)) return errc::would_overflow;
   std::error_code error;
   const bool ran = call([&](core_type& c, time_point now, effects<event>& out) {
     error = c.query(number, std::move(topic), std::move(payload), how, now, out);
@@ -308,7 +336,9 @@ std::error_code cluster::state::query(std::uint64_t number, std::string topic, b
 
 void cluster::state::drop_query(std::uint64_t number) {
   answers.drop(number);
-  call([&](core_type& c, time_point, effects<event>&) { c.drop_query(number); });
+  net::submit(std::static_pointer_cast<state>(shared_from_this()), [number](state& self) {
+    self.call([&](core_type& c, time_point, effects<event>&) { c.drop_query(number); });
+  });
 }
 
 std::error_code cluster::state::answer(const node_id& asker, std::uint64_t number, bytes payload) {
@@ -370,6 +400,7 @@ void cluster::state::start_sharing() {
 }
 
 void cluster::state::end_sharing(std::error_code why) {
+  events.close(why);
   map_file.close();
   maps->close(why);
   watching_owners.close(maps->closed());

@@ -9,6 +9,7 @@
 #include "artillery/membership.hpp"
 #include "membership/core.hpp"
 #include "membership/io/address_source.hpp"
+#include "membership/io/event_router.hpp"
 #include "membership/io/group_receiver.hpp"
 #include "membership/io/map_keeper.hpp"
 #include "membership/io/map_service.hpp"
@@ -18,10 +19,8 @@
 #include "membership/io/shared_view.hpp"
 #include "membership/io/snapshot_keeper.hpp"
 #include "membership/io/sync_waits.hpp"
-#include "membership/io/topic_streams.hpp"
 #include "membership/owners_revision.hpp"
 #include "net/driver.hpp"
-#include "net/event_queue.hpp"
 #include "net/host/interfaces.hpp"
 
 namespace artillery::membership {
@@ -48,9 +47,11 @@ struct cluster::state final : net::driver<core, event> {
   };
   void broadcast(waiting_broadcast what);
   void cancel_broadcast(std::uint64_t number);
-  void send(std::uint64_t number, const node_id& to, std::string topic, bytes payload, const send_options& how,
+  void send(std::uint64_t number, const node_id& to, std::string&& topic, bytes&& payload, const send_options& how,
             done waiting);
+  void cancel_send(std::uint64_t number, const node_id& to);
   std::error_code query(std::uint64_t number, std::string topic, bytes payload, const query_options& how);
+  /// Any thread.
   void drop_query(std::uint64_t number);
   std::error_code answer(const node_id& asker, std::uint64_t number, bytes payload);
   void add_seed(const endpoint& at, seed_kind kind = seed_kind::given);
@@ -60,7 +61,7 @@ struct cluster::state final : net::driver<core, event> {
   void set_advertise(const endpoint& at);
   void watch_owners(std::uint64_t number, std::uint64_t known,
                     detail::completion<void(std::error_code, std::uint64_t)> waiting);
-  /// Ends the calls for shared state and owners.
+  /// Ends the calls for events, shared state and owners.
   void end_sharing(std::error_code why);
   /// The error of a call while the driver is not running: why it stopped, or `errc::not_running` before the start.
   [[nodiscard]] std::error_code ended() const;
@@ -71,29 +72,32 @@ struct cluster::state final : net::driver<core, event> {
 
   // thread-safe
   shared_view seen;
+  query_streams answers;
 
   // thread-safe in part
   const std::shared_ptr<map_service> maps;
   map_keeper map_file;
+  event_router events;
 
   // only on the strand
-  net::event_queue<event> events;
   detail::waiting_list<void(std::error_code, endpoint)> starting;
   detail::waiting_list<void(std::error_code)> joining;
   detail::waiting_list<void(std::error_code)> leaving;
-  detail::waiting_list<void(std::error_code)> sending;
+  detail::waiting_list<void(std::error_code)> sending{SIZE_MAX};  // the core has the limits
   detail::waiting_list<void(std::error_code, std::uint64_t)> watching_owners;
   sync_waits syncing;
-  query_streams answers;
-  topic_streams topics;
 
 private:
   std::error_code on_start() override;
+  void on_release() override;
   void on_stop(std::error_code why) override;
   void on_event(event what) override {
     if (const auto* two = std::get_if<conflict>(&what)) problems_.log_conflict(*two);
-    if (!topics.take(what)) events.push(std::move(what));
+    events.push(std::move(what));
   }
+  void after_read(const connection& from) override;
+  void end_batch();
+  [[nodiscard]] bool is_step_due() const noexcept override { return is_sending_; }
   void after_input(time_point now) override;
   void on_notice(driver_notice what, time_point now);
   [[nodiscard]] std::error_code load_map();
@@ -128,6 +132,8 @@ private:
   std::shared_ptr<net::interface_watch> interfaces_;
   std::shared_ptr<snapshot_keeper> snapshot_;  // null: none is configured
   std::deque<waiting_broadcast> broadcasts_;
+  std::size_t unsent_ = 0;   // sends since `end_batch`
+  bool is_sending_ = false;  // the core runs one, and `end_batch` follows
   bool going_on_ = false;
 };
 

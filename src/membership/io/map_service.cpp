@@ -50,32 +50,23 @@ bool map_service::publish(const member_map& map) {
     before = std::exchange(maps_[map.owner], map);
     if (map.status == map_status::forgotten) maps_.erase(map.owner);
   }
-  for (const auto& each : streams_) {
-    each->reader.on_map(map);
-    serve(*each);
-  }
+  for (const auto& each : streams_) each->change([&](map_reader& reader) { reader.on_map(map); });
   return needs_more_memory(map) && !needs_more_memory(before);
 }
 
 // ---- subscriptions ----
 
 void map_service::subscribe(std::shared_ptr<map_stream> stream) {
-  for (const member_map& each : maps()) stream->reader.on_map(each);
+  stream->change([all = maps()](map_reader& reader) {
+    for (const member_map& each : all) reader.on_map(each);
+  });
+  if (closed_) return stream->close(closed_);
   streams_.push_back(std::move(stream));
 }
 
 void map_service::unsubscribe(const std::shared_ptr<map_stream>& stream) {
-  stream->waiting.close(asio::error::operation_aborted);
+  stream->close(asio::error::operation_aborted);
   std::erase(streams_, stream);
-}
-
-void map_service::serve(map_stream& stream) const {
-  while (!stream.waiting.empty()) {
-    std::optional<map_update> update = stream.reader.next();
-    if (!update) break;
-    stream.waiting.complete_first({}, *std::move(update));
-  }
-  if (closed_) stream.waiting.complete_all(closed_, {});
 }
 
 // ---- writes ----
@@ -112,7 +103,7 @@ void map_service::close(std::error_code why) {
   closed_ = why;
   for (const auto& each : std::exchange(early_, {})) finish_write(each.first, errc::not_running);
   abandon_writes();
-  for (const auto& each : std::exchange(streams_, {})) serve(*each);
+  for (const auto& each : std::exchange(streams_, {})) each->close(why);
 }
 
 }  // namespace artillery::membership

@@ -15,6 +15,7 @@
 
 #include "artillery/detail/async.hpp"
 #include "membership/maps/map_reader.hpp"
+#include "net/outlet.hpp"
 #include "net/strand.hpp"
 
 namespace artillery::membership {
@@ -24,13 +25,16 @@ namespace artillery::membership {
   return map.status == map_status::incomplete && map.state < member_state::failed;
 }
 
-/// One subscription, and its waiting calls.
-struct map_stream {
-  explicit map_stream(std::string prefix) : reader{std::move(prefix)} {}
-
-  map_reader reader;
-  detail::waiting_list<void(std::error_code, map_update)> waiting;
+struct map_updates : map_reader {
+  using map_reader::map_reader;
+  [[nodiscard]] net::taken<map_update> take() {
+    std::optional<map_update> update = next();
+    if (!update) return std::nullopt;
+    return std::pair{std::error_code{}, *std::move(update)};
+  }
 };
+/// One subscription, and its waiting calls.
+using map_stream = net::outlet<map_update, map_updates>;
 
 struct map_write {
   std::vector<map_change> changes;
@@ -58,8 +62,6 @@ public:
   void cancel_write(std::uint64_t call);
   void subscribe(std::shared_ptr<map_stream> stream);
   void unsubscribe(const std::shared_ptr<map_stream>& stream);
-  /// Completes the waiting calls for which there are updates.
-  void serve(map_stream& stream) const;
 
   // --- on the strand, for the driver ---
   /// `to_core` is used until `close`.

@@ -23,20 +23,12 @@ map_subscription& map_subscription::operator=(map_subscription&& other) noexcept
 }
 
 const std::string& map_subscription::prefix() const noexcept {
-  return inner_->stream->reader.prefix();
+  return *inner_->stream->inspect([](const map_reader& reader) { return &reader.prefix(); });  // it never changes
 }
 
 void map_subscription::start_next(const std::shared_ptr<inner>& of,
                                   detail::completion<void(std::error_code, map_update)> done) {
-  const auto number = of->stream->waiting.reserve();
-  // The slot outlives the call, and must not keep the snapshots in memory.
-  detail::on_cancel(done.slot(), of->service, [weak = std::weak_ptr{of->stream}, number](map_service&) {
-    if (const auto stream = weak.lock()) stream->waiting.cancel(number);
-  });
-  net::submit(of->service, [stream = of->stream, number, done = std::move(done)](map_service& all) mutable {
-    stream->waiting.add(number, std::move(done));
-    all.serve(*stream);
-  });
+  of->stream->read(std::move(done));
 }
 
 void shared_state::start_write(const std::shared_ptr<map_service>& service, std::vector<map_change> changes,
@@ -62,7 +54,7 @@ std::vector<member_map> shared_state::maps() const {
 }
 
 map_subscription shared_state::subscribe(std::string prefix) const {
-  auto stream = std::make_shared<map_stream>(std::move(prefix));
+  auto stream = std::make_shared<map_stream>(map_updates{std::move(prefix)});
   net::submit(service_, [stream](map_service& all) { all.subscribe(stream); });
   return {executor_, std::make_shared<map_subscription::inner>(map_subscription::inner{service_, std::move(stream)})};
 }

@@ -3,24 +3,37 @@
 #include <asio/error.hpp>
 
 #include "membership/io/cluster_state.hpp"
+#include "membership/io/embedding.hpp"
 
 namespace artillery::membership {
 
 struct subscription::inner {
-  std::shared_ptr<cluster::state> owner;
-  std::shared_ptr<topic_stream> stream;
+  std::weak_ptr<cluster::state> owner;
+  std::string topic;
+  std::shared_ptr<cluster_queue> events;
 };
 
 subscription cluster::subscribe(std::string topic) {
-  auto stream = std::make_shared<topic_stream>(std::move(topic), state_->options);
-  net::submit(state_, [stream](state& of) { of.topics.add(stream); });
-  return {executor_, std::make_shared<subscription::inner>(subscription::inner{state_, std::move(stream)})};
+  const config& limits = state_->options;
+  const auto made = std::make_shared<subscription::inner>(subscription::inner{
+      state_, std::move(topic),
+      std::make_shared<cluster_queue>(executor_, limits.event_queue_max, limits.event_queue_bytes_max)});
+  net::submit(state_, [made](state& of) { of.events.subscribe(made->topic, made->events); });
+  return {executor_, made};
+}
+
+subscription embedding::ended_subscription(const asio::any_io_executor& executor, std::string topic,
+                                           std::error_code why) {
+  const auto events = std::make_shared<cluster_queue>(executor, 0, 0);
+  events->queue.close(why);
+  return {executor, std::make_shared<subscription::inner>(subscription::inner{{}, std::move(topic), events})};
 }
 
 subscription::~subscription() {
   if (inner_ == nullptr) return;
-  net::submit(inner_->owner,
-              [stream = inner_->stream](auto& of) { of.topics.remove(stream, asio::error::operation_aborted); });
+  inner_->events->queue.close(asio::error::operation_aborted);
+  if (const auto owner = inner_->owner.lock())
+    net::submit(owner, [ended = inner_](auto& of) { of.events.unsubscribe(ended->topic, ended->events); });
 }
 
 subscription& subscription::operator=(subscription&& other) noexcept {
@@ -31,16 +44,11 @@ subscription& subscription::operator=(subscription&& other) noexcept {
 }
 
 const std::string& subscription::topic() const noexcept {
-  return inner_->stream->topic;
+  return inner_->topic;
 }
 
 void subscription::start_next(const std::shared_ptr<inner>& of, detail::completion<void(std::error_code, event)> done) {
-  const auto stream = of->stream;
-  const auto number = stream->events.reserve();
-  detail::on_cancel(done.slot(), of->owner, [stream, number](auto&) { stream->events.cancel(number); });
-  net::submit(of->owner, [stream, number, done = std::move(done)](auto&) mutable {
-    stream->events.next(number, std::move(done));
-  });
+  of->events->queue.read(std::move(done));
 }
 
 }  // namespace artillery::membership

@@ -21,6 +21,8 @@ public:
   void on_map(const member_map& newest);
   /// Returns nothing if the reader is up to date.
   [[nodiscard]] std::optional<map_update> next();
+  /// Returns true if `next` is sure to return nothing.
+  [[nodiscard]] bool empty() const noexcept { return due_.empty(); }
 
   [[nodiscard]] const std::string& prefix() const noexcept { return prefix_; }
   /// Returns the number of owners of which it keeps a snapshot.

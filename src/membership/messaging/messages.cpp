@@ -1,12 +1,16 @@
 #include "membership/messaging/messages.hpp"
 
 #include <algorithm>
+#include <chrono>
 
 #include "membership/mutant.hpp"
 #include "membership/transport/datagram_room.hpp"
 
 namespace artillery::membership {
 namespace {
+
+/// Longer timeouts could overflow a deadline.
+constexpr duration send_timeout_max = std::chrono::years{100};
 
 direct direct_to(const member_row& to, std::uint64_t number, std::uint64_t question, std::string topic, bytes payload,
                  const step_context& step) {
@@ -33,17 +37,19 @@ void send_waiting(peer_messages& with, const member_row& to, stream_table& strea
   }
   stream* by = streams.find(with.stream);
   if (!by->up) return;
-  std::size_t unheard_bytes = 0;
-  for (std::size_t i = 0; i < with.unheard; ++i) unheard_bytes += with.waiting[i].payload.size();
-  while (with.unheard < with.waiting.size()) {
-    waiting_message& next = with.waiting[with.unheard];
-    unheard_bytes += next.payload.size();
-    if (with.unheard > 0 && unheard_bytes > message_bytes_unheard_max) return;
-    ++next.said;
-    ++with.unheard;
+  while (const waiting_message* next = with.waiting.next()) {
+    direct frame = direct_to(to, next->number, next->question, next->topic, next->payload, step);
+    if (std::min(to.facts->version_newest, step.self.published().version_newest) >= messages_version_with_rounds)
+      frame.round = with.waiting.round();
     by->deadline = step.now + step.settings.stream_timeout;
-    streams.send_direct(*by, direct_to(to, next.number, next.question, next.topic, next.payload, step), step);
+    streams.send_direct(*by, frame, step);
   }
+}
+
+/// Ends the messages that may have arrived with `outcome_unknown`, and the others with `error`, if that is one.
+void give_up(peer_messages& with, std::error_code error, const step_context& step) {
+  with.waiting.fail_if(
+      [error](const waiting_message& m) { return m.said > 0 ? make_error_code(errc::outcome_unknown) : error; }, step);
 }
 
 }  // namespace
@@ -56,7 +62,7 @@ std::size_t datagram_message_size_max(const config& config, std::string_view top
 
 // ---- sending ----
 
-messages::submission messages::submit(std::uint64_t call, const node_id& to, std::string topic, bytes payload,
+messages::submission messages::submit(std::uint64_t call, const node_id& to, std::string&& topic, bytes&& payload,
                                       const send_options& how, datagram_channel& datagrams, const step_context& step) {
   if (topic.size() > topic_size_max || to == step.self.id()) return {errc::invalid_argument};
   const bool reliable = how.delivery == delivery::reliable;
@@ -66,18 +72,15 @@ messages::submission messages::submit(std::uint64_t call, const node_id& to, std
   const member_row* row = step.members.find(to);
   if (row == nullptr || !row->present()) return {errc::unknown_member};
   const std::size_t size = detail::datagram_header_size + direct_overhead_max + topic.size() + payload.size();
-  const bool arrives = row->takes_datagrams() && size <= datagrams.room_to({row->at()}, step);
+  const bool is_datagram = !reliable && row->takes_datagrams() && size <= datagrams.room_to({row->at()}, step);
   submission result{.to = row->at(), .size = size};
-  if (reliable || !arrives) {
+  if (!is_datagram) {
     const auto error = post(*row,
                             {.call = reliable ? call : 0,
-                             .number = 0,
-                             .question = 0,
                              .topic = std::move(topic),
                              .payload = std::move(payload),
-                             .deadline = step.now + std::max(how.timeout, duration::zero()),
-                             .said = 0},
-                            step);
+                             .deadline = step.now + std::clamp(how.timeout, duration::zero(), send_timeout_max)},
+                            step, reliable && how.wait_for_room);
     if (error) return {error};
   } else {
     datagrams.refill(step.now);
@@ -90,64 +93,64 @@ messages::submission messages::submit(std::uint64_t call, const node_id& to, std
   return result;
 }
 
-std::error_code messages::post(const member_row& row, waiting_message what, const step_context& step) {
-  peer_messages& with = peer(row.key, row.standing.boot, step);
-  const bool window_full =
-      !with.waiting.empty() && with.frames_sent + 1 - with.waiting.front().number >= message_window;
-  if (window_full || waiting_ >= step.settings.messages_max ||
-      waiting_bytes_ + what.payload.size() > step.settings.messages_bytes_max) {
-    return errc::would_overflow;
-  }
-  ++waiting_;
+std::error_code messages::post(const member_row& row, waiting_message&& what, const step_context& step,
+                               bool waits_for_room) {
+  outbox& waiting = peer(row.key, row.standing.boot, step).waiting;
+  const send_load total = load();
+  what.is_excess = waits_for_room && !waiting.has_room(what, total, step.settings);
+  if (!waiting.has_room(what, total, step.settings)) return errc::would_overflow;
+  waiting.add(std::move(what));
   may_be_busy_ = true;
-  waiting_bytes_ += what.payload.size();
-  what.number = ++with.frames_sent;
-  with.waiting.push_back(std::move(what));
   return {};
 }
 
-void messages::poll(stream_table& streams, const step_context& step) {
-  expire(step);
-  for (const node_id& id : busy()) {
-    peer_messages& with = *rows_.find(id);
-    const member_row* row = step.members.find(id);
+void messages::withdraw(std::uint64_t call, const node_id& to, const step_context& step) {
+  const auto error_of = [call](const waiting_message& m) {
+    return m.call == call && m.is_excess && m.said == 0 ? make_error_code(errc::would_overflow) : std::error_code{};
+  };
+  if (peer_messages* with = rows_.find(to)) with->waiting.fail_if(error_of, step);
+}
+
+void messages::poll(stream_table& streams, datagram_channel& datagrams, const step_context& step) {
+  intake_.poll(datagrams, step);
+  if (!std::exchange(may_be_busy_, false)) return;
+  for (peer_messages& with : rows_) {
+    if (with.waiting.empty() && with.stream == 0) continue;
+    may_be_busy_ = true;
+    const member_row* row = step.members.find(with.key);
     if (row == nullptr || !row->present() || row->standing.boot != with.boot) {
       give_up(with, errc::unknown_member, step);
     }
     if (with.stream != 0 && streams.find(with.stream) == nullptr) {
       with.stream = 0;
-      with.unheard = 0;
+      with.waiting.on_stream_lost();
       with.retry_at =
           step.now + (mutant(mutation::no_message_retry) ? query_timeout_max : step.settings.gossip_interval);
     }
-    if (!with.waiting.empty()) send_waiting(with, *row, streams, step);
+    if (with.waiting.advance(step)) {
+      send_waiting(with, *row, streams, step);
+    } else {
+      with.retry_at.reset();  // the end of an idle stream must not delay the next message
+    }
   }
 }
 
 void messages::on_receipt(const endpoint& from, const receipt& m, const step_context& step) {
   const member_row* row = step.members.present_at(from);
   peer_messages* with = row == nullptr ? nullptr : rows_.find(row->key);
-  if (with != nullptr && with->boot == row->standing.boot && m.verdict == verdict::renumber) {
-    with->datagrams_sent = m.highest;
-  }
+  if (with == nullptr || with->boot != row->standing.boot) return;
+  if (m.verdict == verdict::renumber) with->datagrams_sent = m.highest;
+  if (m.verdict == verdict::has_room) with->waiting.on_receipt(m, step);
 }
 
 void messages::on_receipt(stream& by, const receipt& m, stream_table& streams, const step_context& step) {
-  by.deadline = step.now + step.settings.stream_timeout;
-  const std::uint64_t number = by.number;
-  peer_messages* with = on_stream(number);
-  if (with == nullptr) return streams.close(number, step);
-  switch (m.verdict) {
-    case verdict::taken:
-      finish(*with, m.number, {}, step);
-      // Close an idle stream soon, since the receiver accepts a limited number.
-      if (with->waiting.empty()) by.deadline = step.now + step.settings.gossip_interval;
-      return;
-    case verdict::not_addressee: deny(*with, m.number, step); break;
-    case verdict::renumber: renumber(*with, m.highest); break;
-    case verdict::unknown_sender: break;
-  }
-  streams.close(number, step);
+  peer_messages* with = on_stream(by.number);
+  if (with == nullptr) return streams.close(by.number, step);
+  with->waiting.on_receipt(m, step);
+  if (m.verdict != verdict::taken && m.verdict != verdict::no_room) return streams.close(by.number, step);
+  // Close an idle stream soon, since the receiver accepts a limited number. A full receiver may have many senders.
+  const duration idle_time = step.settings.gossip_interval / (m.verdict == verdict::no_room ? 8 : 1);
+  by.deadline = step.now + (with->waiting.advance(step) ? step.settings.stream_timeout : idle_time);
 }
 
 // ---- receiving ----
@@ -158,6 +161,8 @@ messages::reception messages::receive(const direct& m, bool by_stream, const ste
   if (sender == nullptr) return {mutant(mutation::receipts_unseen) ? verdict::taken : verdict::unknown_sender};
   peer_messages& with = peer(sender->key, m.boot, step);
   seen_numbers& seen = by_stream ? with.frames_seen : with.datagrams_seen;
+  // A late copy from a stream that the sender has given up. The message may have another number by now.
+  if (m.round != 0 && m.round < with.refusals.round) return {verdict::renumber, seen.highest()};
   const seen_numbers::sight sight = seen.see(m.number);
   if (sight == seen_numbers::sight::out_of_range) {
     ++step.counted.refused_forged;
@@ -168,6 +173,14 @@ messages::reception messages::receive(const direct& m, bool by_stream, const ste
     return {verdict::taken, seen.highest()};
   }
   if (m.question != 0) return {verdict::taken, seen.highest(), sender};
+  if (by_stream ? !intake_.admit(sender->key, m, with.refusals, step) : !intake_.has_room(m)) {
+    ++step.counted.messages_refused;
+    if (by_stream) seen.forget(m.number);
+    if (!by_stream) step.notices.emplace_back(dropped_message{m.topic});
+    if (mutant(mutation::confirms_without_room)) return {verdict::taken, seen.highest()};
+    // An older sender knows only one verdict after which it retries.
+    return {m.round == 0 ? verdict::unknown_sender : verdict::no_room, seen.highest()};
+  }
   ++step.counted.messages_received;
   step.out.deliver(message{sender->key, m.topic, m.payload});
   return {verdict::taken, seen.highest()};
@@ -192,10 +205,24 @@ const member_row* messages::on_direct(stream& by, const direct& m, stream_table&
   }
   const auto [what, highest, answered_by] = receive(m, true, step);
   by.deadline = step.now + step.settings.stream_timeout;
-  streams.send(by, receipt{m.number, what, highest}, step);
+  if (what != verdict::taken || read_stream_ != by.number) send_receipt(streams, step);
+  read_stream_ = by.number;
+  owed_ = {m.number, what, highest};
+  if (what != verdict::taken || m.round == 0) send_receipt(streams, step);
   // Later messages on this stream would overtake the one that was not taken.
-  if (what != verdict::taken) streams.close(by.number, step);
+  if (what != verdict::taken && what != verdict::no_room) streams.close(by.number, step);
   return answered_by;
+}
+
+void messages::send_receipt(stream_table& streams, const step_context& step) {
+  const std::optional<receipt> owed = std::exchange(owed_, {});
+  if (stream* by = owed && read_stream_ ? streams.find(*read_stream_) : nullptr) streams.send(*by, *owed, step);
+}
+
+void messages::end_read(stream_table& streams, const step_context& step) {
+  send_receipt(streams, step);
+  read_stream_.reset();
+  intake_.end_read();
 }
 
 bool messages::accept_query(const member_row& sender, std::uint64_t number, const step_context& step) {
@@ -206,12 +233,10 @@ bool messages::accept_query(const member_row& sender, std::uint64_t number, cons
 // ---- at most once ----
 
 seen_numbers::sight seen_numbers::see(std::uint64_t number) noexcept {
-  const auto word = [&](std::uint64_t n) -> std::uint64_t& { return seen_[n % message_window / 64]; };
-  const auto bit = [](std::uint64_t n) { return std::uint64_t{1} << n % 64; };
   if (number > highest_) {
     if (number - highest_ > message_jump_max) return sight::out_of_range;
     const std::uint64_t skipped = std::min(number - highest_, message_window);
-    for (std::uint64_t i = 0; i < skipped; ++i) word(number - i) &= ~bit(number - i);
+    for (std::uint64_t i = 0; i < skipped; ++i) forget(number - i);
     highest_ = number;
   } else if (highest_ - number >= message_window) {
     return sight::out_of_range;
@@ -257,95 +282,51 @@ void messages::forget(const node_id& id, const step_context& step) {
   rows_.erase(id);
 }
 
-void messages::drop(peer_messages& from, std::size_t position, std::error_code error, const step_context& step) {
-  const auto at = from.waiting.begin() + static_cast<std::ptrdiff_t>(position);
-  if (at->call != 0) step.notices.emplace_back(finished_call{at->call, error});
-  --waiting_;
-  waiting_bytes_ -= at->payload.size();
-  if (position < from.unheard) --from.unheard;
-  from.waiting.erase(at);
-}
-
-void messages::finish(peer_messages& with, std::uint64_t number, std::error_code error, const step_context& step) {
-  for (std::size_t i = 0; i < with.waiting.size(); ++i) {
-    if (with.waiting[i].number == number) return drop(with, i, error, step);
-  }
-}
-
-void messages::deny(peer_messages& with, std::uint64_t number, const step_context& step) {
-  for (const waiting_message& m : with.waiting) {
-    if (m.number != number) continue;
-    return finish(with, number, m.said > 1 ? errc::outcome_unknown : errc::unknown_member, step);
-  }
-}
-
-void messages::give_up(peer_messages& with, std::error_code error, const step_context& step) {
-  while (!with.waiting.empty()) {
-    drop(with, 0, with.waiting.front().said > 0 ? make_error_code(errc::outcome_unknown) : error, step);
-  }
-}
-
 void messages::give_up_all(std::error_code error, const step_context& step) {
   for (peer_messages& c : rows_) give_up(c, error, step);
 }
 
 void messages::give_up_spoken(const step_context& step) {
   for (peer_messages& c : rows_) {
-    for (std::size_t i = c.waiting.size(); i-- > 0;) {
-      if (c.waiting[i].said > 0) drop(c, i, errc::outcome_unknown, step);
-    }
+    give_up(c, {}, step);
+    c.waiting.request_round();  // receivers also forget what they have refused
   }
 }
 
-void messages::expire(const step_context& step) {
-  if (waiting_ == 0) return;
-  for (peer_messages& c : rows_) {
-    for (std::size_t i = c.waiting.size(); i-- > 0;) {
-      if (c.waiting[i].deadline <= step.now) drop(c, i, errc::timed_out, step);
-    }
-  }
-}
-
-void messages::renumber(peer_messages& with, std::uint64_t highest) {
-  with.frames_sent = highest;
-  for (waiting_message& m : with.waiting) m.number = ++with.frames_sent;
-  with.unheard = 0;
-}
-
-std::vector<node_id> messages::busy() {
-  std::vector<node_id> all;
-  if (!may_be_busy_) return all;
-  for (const peer_messages& c : rows_) {
-    if (!c.waiting.empty() || c.stream != 0) all.push_back(c.key);
-  }
-  may_be_busy_ = !all.empty();
-  return all;
+send_load messages::load() const noexcept {
+  send_load total;
+  for (const peer_messages& c : rows_) total += c.waiting.load();
+  return total;
 }
 
 void messages::add_deadlines(earliest_deadline& first) const noexcept {
-  if (waiting_ == 0) return;
+  intake_.add_deadlines(first);
+  if (!may_be_busy_) return;
   for (const peer_messages& c : rows_) {
-    for (const waiting_message& m : c.waiting) first.add(m.deadline);
-    if (c.retry_at && !c.waiting.empty()) first.add(*c.retry_at);
+    if (c.waiting.empty()) continue;
+    c.waiting.add_deadlines(first);
+    first.add(c.retry_at);
   }
 }
 
 void messages::postpone(duration by) noexcept {
-  if (waiting_ == 0) return;
+  intake_.postpone(by);
   for (peer_messages& c : rows_) {
-    for (waiting_message& m : c.waiting) m.deadline += by;
-    if (c.retry_at && !c.waiting.empty()) *c.retry_at += by;
+    if (c.waiting.empty()) continue;
+    c.waiting.postpone(by);
+    postpone_timer(c.retry_at, by);
   }
 }
 
 void messages::hash(detail::state_hash& into, time_point now) const {
+  intake_.hash(into, now);
   into.add(rows_.size());
   for (const peer_messages& c : rows_) {
-    into.add(c.key).add(c.boot).add(c.datagrams_sent).add(c.frames_sent).add(c.unheard).add(c.stream);
+    into.add(c.key).add(c.boot).add(c.datagrams_sent).add(c.stream).add(c.refusals.round);
+    for (const std::uint64_t queue : c.refusals.closed_queues) into.add(queue);
     into.add(c.retry_at.has_value());
     if (c.retry_at) into.add(*c.retry_at, now);
-    into.add(c.waiting.size());
-    for (const waiting_message& m : c.waiting) into.add(m.number).add(m.deadline, now).add(m.said);
+    c.waiting.hash(into, now);
     c.datagrams_seen.hash(into);
     c.frames_seen.hash(into);
     c.queries_seen.hash(into);

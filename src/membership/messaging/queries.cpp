@@ -206,15 +206,8 @@ std::error_code queries::respond(const node_id& asker_id, std::uint64_t number, 
   const std::size_t size = detail::datagram_header_size + reply_overhead_max + payload.size();
   if (size > datagrams.safe_size() || (asker->present() && !asker->takes_datagrams())) {
     if (!asker->present()) return errc::unknown_member;
-    const auto error = direct_messages.post(*asker,
-                                            {.call = 0,
-                                             .number = 0,
-                                             .question = number,
-                                             .topic = {},
-                                             .payload = std::move(payload),
-                                             .deadline = heard->deadline,
-                                             .said = 0},
-                                            step);
+    const auto error = direct_messages.post(
+        *asker, {.question = number, .payload = std::move(payload), .deadline = heard->deadline}, step);
     if (error) return error;
     forget(asker_id, number);
   } else {

@@ -229,8 +229,6 @@ void roster::report_joined(member_row& row, const step_context& step) {
   member added = to_member(row);
   added.state = member_state::alive;
   step.out.deliver(joined{added});
-  if (added.name == step.self.published().name) report_conflict(step.self.snapshot(), added, step);
-  if (const member_row* namesake = members_.namesake_of(row)) report_conflict(to_member(*namesake), added, step);
 }
 
 void roster::enter_state(member_row& row, transition change, short_name accuser, const step_context& step) {

@@ -45,6 +45,7 @@ void put_body(writer& out, const event_summary& m) {
 }
 
 void put_direct_head(writer& out, const direct& m) {
+  if (m.round != 0) out.put_varint(m.round);
   out.put(m.sender.value).put(m.boot).put(m.addressee).put_varint(m.number).put_varint(m.question);
   out.put_sized(m.topic).put_varint(m.payload.size());
 }
@@ -187,7 +188,7 @@ void take_body(input_archive& archive, receipt& m) {
   reader& in = archive.in();
   m.number = in.take_varint();
   const auto verdict = in.take<std::uint8_t>();
-  if (verdict > static_cast<std::uint8_t>(verdict::renumber)) throw archive_error{"a verdict of unknown kind"};
+  if (verdict > static_cast<std::uint8_t>(verdict::has_room)) throw archive_error{"a verdict of unknown kind"};
   m.verdict = static_cast<membership::verdict>(verdict);
   m.highest = in.take_varint();
 }
@@ -238,38 +239,43 @@ void take_body(input_archive& archive, map_message& m) {
 }
 
 template <class Body>
-packet take_message(input_archive& archive) {
-  packet result;
-  Body body;
-  take_body(archive, body);
+void take_message(input_archive& archive, packet& into) {
+  take_body(archive, into.body.emplace<Body>());
   archive.check();
-  result.body = std::move(body);
-  result.items = take_items(archive);
-  return result;
+  if (archive.in().left() != 0) into.items = take_items(archive);
 }
 
-packet take_message(input_archive& archive, message_kind kind) {
+void take_direct_in_round(input_archive& archive, packet& into) {
+  const std::uint64_t round = archive.in().take_varint();
+  take_message<direct>(archive, into);
+  auto& m = std::get<direct>(into.body);
+  if (round == 0 || round > m.number) throw archive_error{"a message outside its round"};
+  m.round = round;
+}
+
+void take_message(input_archive& archive, message_kind kind, packet& into) {
   switch (kind) {
-    case message_kind::ping: return take_message<ping>(archive);
-    case message_kind::ack: return take_message<ack>(archive);
-    case message_kind::ping_request: return take_message<ping_request>(archive);
-    case message_kind::nack: return take_message<nack>(archive);
-    case message_kind::stranger: return take_message<stranger>(archive);
-    case message_kind::gossip: return take_message<gossip>(archive);
-    case message_kind::announce: return take_message<announce>(archive);
-    case message_kind::view_summary: return take_message<view_summary>(archive);
-    case message_kind::event_summary: return take_message<event_summary>(archive);
-    case message_kind::push_pull: return take_message<push_pull>(archive);
-    case message_kind::direct: return take_message<direct>(archive);
-    case message_kind::receipt: return take_message<receipt>(archive);
-    case message_kind::reply: return take_message<reply>(archive);
-    case message_kind::reply_receipt: return take_message<reply_receipt>(archive);
-    case message_kind::event_request: return take_message<event_request>(archive);
-    case message_kind::event_reply: return take_message<event_reply>(archive);
-    case message_kind::view_buckets: return take_message<view_buckets>(archive);
-    case message_kind::direct_query: return take_message<direct_query>(archive);
-    case message_kind::wrapped: return take_message<wrapped>(archive);
-    case message_kind::maps: return take_message<map_message>(archive);
+    case message_kind::ping: return take_message<ping>(archive, into);
+    case message_kind::ack: return take_message<ack>(archive, into);
+    case message_kind::ping_request: return take_message<ping_request>(archive, into);
+    case message_kind::nack: return take_message<nack>(archive, into);
+    case message_kind::stranger: return take_message<stranger>(archive, into);
+    case message_kind::gossip: return take_message<gossip>(archive, into);
+    case message_kind::announce: return take_message<announce>(archive, into);
+    case message_kind::view_summary: return take_message<view_summary>(archive, into);
+    case message_kind::event_summary: return take_message<event_summary>(archive, into);
+    case message_kind::push_pull: return take_message<push_pull>(archive, into);
+    case message_kind::direct: return take_message<direct>(archive, into);
+    case message_kind::receipt: return take_message<receipt>(archive, into);
+    case message_kind::reply: return take_message<reply>(archive, into);
+    case message_kind::reply_receipt: return take_message<reply_receipt>(archive, into);
+    case message_kind::event_request: return take_message<event_request>(archive, into);
+    case message_kind::event_reply: return take_message<event_reply>(archive, into);
+    case message_kind::view_buckets: return take_message<view_buckets>(archive, into);
+    case message_kind::direct_query: return take_message<direct_query>(archive, into);
+    case message_kind::wrapped: return take_message<wrapped>(archive, into);
+    case message_kind::maps: return take_message<map_message>(archive, into);
+    case message_kind::direct_in_round: return take_direct_in_round(archive, into);
   }
   throw archive_error{"a message of unknown kind"};
 }
@@ -279,12 +285,12 @@ read_message take_all(bytes_view body, message_kind kind, std::uint8_t flags = 0
   read_message result;
   try {
     input_archive archive{body};
-    result.value = take_message(archive, kind);
+    take_message(archive, kind, result.value);
     if (auto* asks = std::get_if<ping>(&result.value.body)) asks->map_check = flags;
     if (auto* answers = std::get_if<ack>(&result.value.body)) answers->map_check = flags;
     if (auto* view = std::get_if<push_pull>(&result.value.body)) view->is_partial = (flags & 1U) != 0;
   } catch (const archive_error&) {
-    result.error = errc::malformed;
+    result = {errc::malformed, {}};
   }
   return result;
 }
@@ -295,7 +301,12 @@ detail::wire_prefix prefix_of(message_kind kind) noexcept {
   return {detail::module::membership, static_cast<std::uint8_t>(kind), 0};
 }
 
+detail::wire_prefix prefix_of(const direct& m) noexcept {
+  return prefix_of(m.round == 0 ? message_kind::direct : message_kind::direct_in_round);
+}
+
 detail::wire_prefix prefix_of(const message_body& body) noexcept {
+  if (const auto* m = std::get_if<direct>(&body)) return prefix_of(*m);
   detail::wire_prefix prefix = prefix_of(kind_of(body));
   if (const auto* asks = std::get_if<ping>(&body)) prefix.flags = asks->map_check;
   if (const auto* answers = std::get_if<ack>(&body)) prefix.flags = answers->map_check;
@@ -343,6 +354,8 @@ std::string_view to_string(verdict what) noexcept {
     case verdict::not_addressee: return "not the addressee";
     case verdict::unknown_sender: return "unknown sender";
     case verdict::renumber: return "renumber";
+    case verdict::no_room: return "no room";
+    case verdict::has_room: return "has room";
   }
   return "?";
 }
@@ -412,7 +425,7 @@ void write_frame(std::vector<std::byte>& buffer, std::uint32_t cluster, bool fir
 }
 
 void write_direct_head(std::vector<std::byte>& buffer, std::uint32_t cluster, bool first, const direct& body) {
-  begin_frame(buffer, cluster, first, prefix_of(message_kind::direct));
+  begin_frame(buffer, cluster, first, prefix_of(body));
   writer out{buffer};
   put_direct_head(out, body);
 }
@@ -441,7 +454,8 @@ read_message read_datagram(bytes_view datagram, std::uint32_t cluster) {
   if (opened.error) return {opened.error, {}};
   const auto kind = static_cast<message_kind>(opened.prefix.kind);
   const bool is_frame = kind == message_kind::push_pull || kind == message_kind::event_request ||
-                        kind == message_kind::event_reply || kind == message_kind::wrapped;
+                        kind == message_kind::event_reply || kind == message_kind::wrapped ||
+                        kind == message_kind::direct_in_round;
   if (is_frame) return {errc::malformed, {}};
   return take_all(opened.body, kind, opened.prefix.flags);
 }

@@ -22,7 +22,8 @@ namespace artillery::membership {
 
 /// Newest version of membership's messages. A member publishes it in its facts. A kind of message is sent only to
 /// members that publish its version.
-inline constexpr std::uint8_t messages_version = 4;
+inline constexpr std::uint8_t messages_version = 5;
+inline constexpr std::uint8_t messages_version_with_rounds = 5;
 inline constexpr std::uint8_t messages_version_with_ages = 4;
 inline constexpr std::uint8_t messages_version_with_wrapped = 2;  ///< and `direct_query`
 inline constexpr std::uint8_t messages_version_with_maps = 3;
@@ -48,6 +49,7 @@ enum class message_kind : std::uint8_t {
   direct_query = 18,
   wrapped = 19,
   maps = 20,
+  direct_in_round = 21,  ///< only on the wire: a `direct` with its `round`
 };
 
 /// A member's id, hashed to 64 bits. Used where a collision would only cost a wasted datagram.
@@ -242,13 +244,18 @@ struct direct {
   std::uint64_t question = 0;  ///< number of the receiver's query that this answers; 0: a plain message
   std::string topic;
   bytes payload;
+  /// Number of the first message of the sender's round: see `outbox`. Streams only. 0: one of the two members is older
+  /// than `messages_version_with_rounds`.
+  std::uint64_t round = 0;
 };
 /// What the receiver did with a `direct`.
 enum class verdict : std::uint8_t {
-  taken,           ///< delivered, now or at an earlier attempt
+  taken,  ///< delivered, now or at an earlier attempt; also covers earlier messages on the stream without a receipt
   not_addressee,   ///< another process listens here, or this one is leaving
   unknown_sender,  ///< the sender is not known yet; it must send the message again
-  renumber         ///< the number is out of range; the message must be sent again with one above `highest`
+  renumber,        ///< the number is out of range; the message must be sent again with one above `highest`
+  no_room,         ///< its queue is full; it is never delivered in this round
+  has_room         ///< a datagram that follows `no_room`, with the round as its number: the next round can begin
 };
 [[nodiscard]] std::string_view to_string(verdict what) noexcept;
 struct receipt {

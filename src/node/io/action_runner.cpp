@@ -279,7 +279,7 @@ void action_runner::perform(action::bind_client& what) {
 }
 
 void action_runner::perform(action::drop_client& /*what*/) {
-  net::submit(modules_.calls, [](call_table& table) { table.serve({}); });
+  net::submit_now(modules_.calls, [](call_table& table) { table.serve({}); });
   modules_.set_client(nullptr);
 }
 
@@ -299,12 +299,12 @@ void action_runner::perform(action::serve_calls& what) {
   if (reads == read_routing::round_robin) targets.reads = replication::routing::round_robin();
   targets.client = modules_.client();
   if (modules_.log_port != nullptr) replication::embedding::connect_log(modules_.log_port, *targets.client);
-  net::submit(modules_.calls, [targets = std::move(targets)](call_table& table) { table.serve(targets); });
+  net::submit_now(modules_.calls, [targets = std::move(targets)](call_table& table) { table.serve(targets); });
 }
 
 void action_runner::perform(action::refuse_calls& what) {
   modules_.note_refusal(what.refuses);
-  net::submit(modules_.calls, [refuses = what.refuses](call_table& table) {
+  net::submit_now(modules_.calls, [refuses = what.refuses](call_table& table) {
     refuses ? table.refuse(errc::not_serving) : table.wait_again();
   });
 }

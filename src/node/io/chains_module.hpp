@@ -26,6 +26,7 @@ public:
   struct node_parts {
     const strand_handlers* on_strand = nullptr;
     membership::cluster* cluster = nullptr;  ///< null: the program is a client, and no member
+    std::weak_ptr<void> directory_lock{};
     std::function<bool()> is_root_head{};
     std::function<void(std::string)> set_tag{};  ///< see `node_core::set_chains_tag`
     std::function<void(node_event)> report{};
@@ -37,6 +38,9 @@ public:
   chains_module(const chains_module&) = delete;
   chains_module& operator=(const chains_module&) = delete;
   virtual ~chains_module() = default;
+
+  /// Returns the strands of the data chains.
+  [[nodiscard]] virtual std::vector<net::strand> strands() const = 0;
 
   virtual void start(node_parts parts) = 0;
   virtual void on_event(const membership::event& what) = 0;

@@ -2,8 +2,6 @@
 #include "artillery/node.hpp"
 
 #include <algorithm>
-#include <asio/bind_cancellation_slot.hpp>
-#include <type_traits>
 #include <utility>
 
 #include "base/metrics.hpp"
@@ -20,15 +18,6 @@
 namespace artillery {
 
 namespace {
-
-/// Returns the handler for an operation of a part that carries out an operation of the user. It passes the results on
-/// to the user, and the user's slot cancels it.
-template <class... Args>
-[[nodiscard]] auto forwarding(detail::completion<void(Args...)> to) {
-  const asio::cancellation_slot slot = to.slot();
-  return asio::bind_cancellation_slot(
-      slot, [to = std::move(to)](std::decay_t<Args>... results) mutable { to(std::move(results)...); });
-}
 
 /// Checked before membership is used: after the node has ended, membership would return the reason for that and not
 /// `not_running`.
@@ -212,7 +201,7 @@ void node::start_next_event(detail::node_impl& impl, completion<detail::event_si
 
 void node::start_wait_synced(detail::node_impl& impl, duration timeout, completion<detail::done_signature> done) {
   if (!impl.modules().cluster) return done(errc::invalid_configuration);
-  impl.modules().cluster->async_wait_synced(timeout, forwarding(std::move(done)));
+  impl.modules().cluster->async_wait_synced(timeout, std::move(done));
 }
 
 void node::start_leave(detail::node_impl& impl, std::string reason, const leave_options& how,
@@ -222,42 +211,47 @@ void node::start_leave(detail::node_impl& impl, std::string reason, const leave_
 
 // --- messages between members ---
 
+membership::subscription node::subscribe(std::string topic) {
+  auto& cluster = impl_->modules().cluster;
+  if (cluster && !topic.starts_with(node_config::own_topics)) return cluster->subscribe(std::move(topic));
+  return membership::embedding::ended_subscription(user_executor(), std::move(topic),
+                                                   cluster ? errc::invalid_argument : errc::invalid_configuration);
+}
+
 void node::start_broadcast(detail::node_impl& impl, membership::tag_map tags, std::string topic, bytes payload,
                            completion<detail::done_signature> done) {
   if (const auto error = objection_to_topic(impl, topic)) return done(error);
-  impl.modules().cluster->async_broadcast_to(std::move(tags), std::move(topic), std::move(payload),
-                                             forwarding(std::move(done)));
+  impl.modules().cluster->async_broadcast_to(std::move(tags), std::move(topic), std::move(payload), std::move(done));
 }
 
 void node::start_send(detail::node_impl& impl, const node_id& to, std::string topic, bytes payload,
                       const membership::send_options& how, completion<detail::done_signature> done) {
   if (const auto error = objection_to_topic(impl, topic)) return done(error);
-  impl.modules().cluster->async_send(to, std::move(topic), std::move(payload), how, forwarding(std::move(done)));
+  impl.modules().cluster->async_send(to, std::move(topic), std::move(payload), how, std::move(done));
 }
 
 void node::start_query(detail::node_impl& impl, std::string topic, bytes payload, membership::query_options options,
                        completion<detail::query_signature> done) {
   const bool may_be_asked = topic == node_config::ping_topic || topic == node_config::copy_topic;
   if (const auto error = objection_to_topic(impl, may_be_asked ? std::string_view{} : topic)) return done(error, 0);
-  impl.modules().cluster->async_query(std::move(topic), std::move(payload), std::move(options),
-                                      forwarding(std::move(done)));
+  impl.modules().cluster->async_query(std::move(topic), std::move(payload), std::move(options), std::move(done));
 }
 
 void node::start_next_answer(detail::node_impl& impl, std::uint64_t query,
                              completion<detail::progress_signature> done) {
   if (!impl.is_running()) return done(errc::not_running, {});
-  impl.modules().cluster->async_next_answer(query, forwarding(std::move(done)));
+  impl.modules().cluster->async_next_answer(query, std::move(done));
 }
 
 void node::start_answer(detail::node_impl& impl, const membership::lent_query& asked, bytes payload,
                         completion<detail::done_signature> done) {
   if (!impl.is_running()) return done(errc::not_running);
-  impl.modules().cluster->async_answer(asked, std::move(payload), forwarding(std::move(done)));
+  impl.modules().cluster->async_answer(asked, std::move(payload), std::move(done));
 }
 
 void node::start_forget(detail::node_impl& impl, const node_id& member, completion<detail::done_signature> done) {
   if (!impl.is_running()) return done(errc::not_running);
-  impl.modules().cluster->async_forget(member, forwarding(std::move(done)));
+  impl.modules().cluster->async_forget(member, std::move(done));
 }
 
 // --- shared state and owners ---
@@ -277,7 +271,7 @@ std::vector<membership::member> node::find_owners(std::string_view key, std::siz
 void node::start_owners_changed(detail::node_impl& impl, std::uint64_t seen,
                                 completion<detail::revision_signature> done) {
   if (!impl.modules().cluster) return done(errc::invalid_configuration, 0);
-  impl.modules().cluster->async_owners_changed(seen, forwarding(std::move(done)));
+  impl.modules().cluster->async_owners_changed(seen, std::move(done));
 }
 
 // --- data ---
@@ -302,7 +296,7 @@ void node::start_engine_barrier(detail::node_impl& impl, duration timeout, compl
   if (has_many_chains(impl)) return done(errc::cross_slot);
   const auto replica = replica_of_all_objects(impl);
   if (replica == nullptr) return done(errc::invalid_configuration);
-  replica->async_engine_barrier(timeout, forwarding(std::move(done)));
+  replica->async_engine_barrier(timeout, std::move(done));
 }
 
 bool node::try_engine_barrier() const {
@@ -318,14 +312,14 @@ void node::start_backup(detail::node_impl& impl, replication::backup_sink to,
                         completion<replication::backup_signature> done) {
   const auto replica = replica_of_all_objects(impl);
   if (replica == nullptr) return done(has_many_chains(impl) ? errc::cross_slot : errc::not_serving, {});
-  replication::async_back_up(*replica, std::move(to), forwarding(std::move(done)));
+  replication::async_back_up(*replica, std::move(to), std::move(done));
 }
 
 void node::start_backup_file(detail::node_impl& impl, std::string path,
                              completion<replication::backup_signature> done) {
   const auto replica = replica_of_all_objects(impl);
   if (replica == nullptr) return done(has_many_chains(impl) ? errc::cross_slot : errc::not_serving, {});
-  replication::async_back_up(*replica, std::move(path), forwarding(std::move(done)));
+  replication::async_back_up(*replica, std::move(path), std::move(done));
 }
 
 // --- the chain ---
@@ -340,7 +334,7 @@ void node::start_change_chain(detail::node_impl& impl, replication::view_change 
       !detail::lives_of(detail::settings_of(modules.config), modules.facts()).key_mismatches().empty())
     return done(errc::unknown_key);
   if (restarts && !options.older_copy()) return impl.restart_chain(what, options.timeout(), std::move(done));
-  modules.replica->async_change(what, options.timeout(), forwarding(std::move(done)));
+  modules.replica->async_change(what, options.timeout(), std::move(done));
 }
 
 void node::start_replace_node(detail::node_impl& impl, const node_id& gone, const node_id& by, call_options options,
@@ -418,7 +412,7 @@ std::vector<cut_off_member> detail::node_embedding::retire_key(cluster_keys& key
 std::string detail::node_embedding::warn_of_lockout(const node& at, const std::vector<cut_off_member>& lost) {
   if (lost.empty()) return {};
   std::string text = detail::lockout_warning(lost, config_of(at).keys->choice().id);
-  net::submit(at.impl_, [text](node_impl& self) { self.modules().log(log_level::warning, text); });
+  at.impl_->warn(text);
   return text;
 }
 

@@ -43,6 +43,8 @@ public:
   [[nodiscard]] std::error_code keep_id();
   /// Unlocks the directory, so that another process can use it. A `writer_of` keeps it locked.
   void release() noexcept { lock_ = {}; }
+  /// If the directory is locked, it stays so for as long as the result exists.
+  [[nodiscard]] std::shared_ptr<void> lock() const noexcept { return lock_; }
 
   [[nodiscard]] joined_chain joined() const;
   /// Returns true if a damaged log of a chain has been moved aside here.

@@ -10,7 +10,6 @@
 #include "base/entropy.hpp"
 #include "base/metrics.hpp"
 #include "membership/io/embedding.hpp"
-#include "membership/messaging/event_size.hpp"
 #include "net/driver.hpp"
 #include "node/diagnosis/findings.hpp"
 #include "node/diagnosis/replica_metrics.hpp"
@@ -27,11 +26,6 @@ constexpr std::string_view down_remark = "the node is not running";
 constexpr std::string_view invalid_timeout_remark = "invalid timeout: expected a time above 0";
 /// Limits the open resizes, and likewise the waits. Each one sends queries of its own.
 constexpr std::size_t resizes_max = 64;
-
-std::size_t payload_size_in(const node_event& what) {
-  const auto* of_membership = std::get_if<membership::event>(&what);
-  return of_membership == nullptr ? 0 : membership::payload_size_of(*of_membership);
-}
 
 /// Lets the observers receive the log messages, too.
 node_config observed_by(std::shared_ptr<node_observers> all, node_config config) {
@@ -63,8 +57,8 @@ node_impl::node_impl(const asio::any_io_executor& executor, node_config config,
               }},
       first_tags_{modules_.config.tags},
       timer_{on_strand_.strand()},
-      events_{modules_.config.events_max, [](std::uint64_t lost) { return node_event{node_overflow{lost}}; },
-              modules_.config.events_bytes_max, payload_size_in} {}
+      events_{std::make_shared<application_events>(executor, modules_.config.events_max,
+                                                   modules_.config.events_bytes_max)} {}
 
 node_impl::~node_impl() {
   {
@@ -74,7 +68,16 @@ node_impl::~node_impl() {
   const std::error_code aborted = asio::error::operation_aborted;
   if (run_done_) run_done_(stopped_by_);
   if (modules_.log_port != nullptr) replication::embedding::end_log(*modules_.log_port, aborted);
-  net::submit(modules_.calls, [aborted](call_table& table) { table.close(aborted); });
+  events_->queue.close(aborted);
+}
+
+template <class Function, class... Results>
+void node_impl::submit(completion<void(std::error_code, Results...)> when_over, Function function) {
+  auto call = [weak = weak_from_this(), when_over = std::move(when_over), function = std::move(function)]() mutable {
+    if (const auto self = weak.lock()) return function(*self, std::move(when_over));
+    when_over(asio::error::operation_aborted, Results{}...);
+  };
+  net::dispatch_task(executor(), task::of(std::move(call)));
 }
 
 // --- life cycle ---
@@ -85,11 +88,11 @@ void node_impl::run(done when_over) {
   on_cancel(when_over.slot(), shared_from_this(), [accepted](node_impl& self) {
     if (*accepted) self.stop(asio::error::operation_aborted);
   });
-  net::submit(shared_from_this(), [accepted, when_over = std::move(when_over)](node_impl& self) mutable {
-    if (self.phase_ == phase::running) return when_over(errc::already_running);
-    if (self.phase_ == phase::stopped) return when_over(errc::not_running);
+  submit(std::move(when_over), [accepted](node_impl& self, auto caller) {
+    if (self.phase_ == phase::running) return caller(errc::already_running);
+    if (self.phase_ == phase::stopped) return caller(errc::not_running);
     *accepted = true;
-    self.run_done_ = std::move(when_over);
+    self.run_done_ = std::move(caller);
     self.start();
   });
 }
@@ -141,7 +144,7 @@ void node_impl::come_up(std::optional<discovery::event> first_discovery) {
   if (phase_ == phase::stopped) return;
   resizes_.emplace(*core_, modules_.chains.get(), config.chains.has_root, on_strand_, [this] { update_soon(); });
   for (const auto& [call, begin] : std::exchange(early_resizes_, {})) begin();
-  pull_membership();
+  divert_membership();
   update();
 }
 
@@ -160,6 +163,7 @@ void node_impl::start_chains() {
   };
   modules_.chains->start({.on_strand = &on_strand_,
                           .cluster = &*modules_.cluster,
+                          .directory_lock = modules_.directory ? modules_.directory->lock() : nullptr,
                           .is_root_head = is_root_head,
                           .set_tag = set_tag,
                           .report = [this](node_event what) { publish(std::move(what)); },
@@ -179,7 +183,7 @@ void node_impl::stop(std::error_code why) {
   if (modules_.replica != nullptr) replication::embedding::end_log(*modules_.replica, end);
   if (modules_.log_port != nullptr) replication::embedding::end_log(*modules_.log_port, end);
   if (modules_.cluster) membership::embedding::end_sharing(*modules_.cluster, end);
-  events_.close(end);
+  events_->queue.close(end);
   plain_calls_.close(end);
   force_calls_.close(errc::not_running);
   text_calls_.close(errc::not_running);
@@ -248,12 +252,21 @@ void node_impl::pull_discovery() {
   }));
 }
 
+/// The application's events do not pass this strand. So the cluster knows the room for a message when it confirms it.
+void node_impl::divert_membership() {
+  const auto observe = [all = observers_](const membership::event& what) {
+    all->notify(&node_observer::on_event, what);
+  };
+  membership::embedding::divert_events(*modules_.cluster, {events_, std::string{node_config::own_topics}, observe},
+                                       {on_strand_([this] { pull_membership(); }), modules_.executor});
+}
+
 void node_impl::pull_membership() {
-  modules_.cluster->async_next_event(on_strand_([this](std::error_code error, membership::event what) {
+  modules_.cluster->async_next_event(on_strand_([this](std::error_code error, const membership::event& what) {
     if (error) return;
     if (modules_.chains != nullptr) modules_.chains->on_event(what);
     node_output output;
-    if (core_->on_event(what, clock::now(), output)) output.events.emplace_back(std::move(what));
+    core_->on_event(what, clock::now(), output);
     carry_out(std::move(output));
     update_soon();
     pull_membership();
@@ -279,7 +292,7 @@ void node_impl::pull_replication() {
 
 void node_impl::publish(node_event what) {
   observers_->notify(&node_observer::on_event, what);
-  events_.push(std::move(what));
+  events_->queue.push(std::move(what));
 }
 
 // --- the core ---
@@ -340,11 +353,11 @@ void node_impl::carry_out(node_output output) {
 // --- the user's calls ---
 
 void node_impl::next_event(completion<event_signature> waiting) {
-  const auto number = events_.reserve();
-  on_cancel(waiting.slot(), shared_from_this(), [number](node_impl& self) { self.events_.cancel(number); });
-  net::submit(shared_from_this(), [number, waiting = std::move(waiting)](node_impl& self) mutable {
-    self.events_.next(number, std::move(waiting));
-  });
+  events_->queue.read(std::move(waiting));
+}
+
+void node_impl::warn(std::string text) {
+  submit(done{}, [text = std::move(text)](node_impl& self, done) { self.modules_.log(log_level::warning, text); });
 }
 
 membership::tag_map node_impl::tags() const {
@@ -357,7 +370,7 @@ void node_impl::set_tags(membership::tag_map tags) {
     const std::lock_guard lock{mutex_};
     tags_ = tags;
   }
-  net::submit(shared_from_this(), [tags = std::move(tags)](node_impl& self) mutable {
+  submit(done{}, [tags = std::move(tags)](node_impl& self, done) mutable {
     if (self.modules_.replica != nullptr) self.modules_.replica->set_tags(tags);
     if (self.core_) {
       self.core_->set_tags(std::move(tags));
@@ -371,19 +384,18 @@ void node_impl::set_tags(membership::tag_map tags) {
 void node_impl::leave(std::string reason, const leave_options& how, done when_over) {
   const call_id call = next_call_++;
   on_cancel(when_over.slot(), shared_from_this(), [call](node_impl& self) { self.plain_calls_.cancel(call); });
-  net::submit(shared_from_this(),
-              [call, reason = std::move(reason), how, when_over = std::move(when_over)](node_impl& self) mutable {
-                if (!self.is_up()) return when_over(errc::not_running);
-                if (reason.size() > membership::leave_reason_size_max) return when_over(errc::too_large);
-                self.plain_calls_.add(call, std::move(when_over));
-                self.observers_->notify(&node_observer::on_leaving, true);
-                if (self.modules_.chains == nullptr) return self.leave_cluster(call, std::move(reason), how);
-                self.modules_.chains->leave(how, [&self, call, reason, how](std::error_code error) {
-                  if (!error) return self.leave_cluster(call, reason, how);
-                  self.observers_->notify(&node_observer::on_leaving, false);
-                  self.plain_calls_.complete(call, error);
-                });
-              });
+  submit(std::move(when_over), [call, reason = std::move(reason), how](node_impl& self, auto caller) mutable {
+    if (!self.is_up()) return caller(errc::not_running);
+    if (reason.size() > membership::leave_reason_size_max) return caller(errc::too_large);
+    self.plain_calls_.add(call, std::move(caller));
+    self.observers_->notify(&node_observer::on_leaving, true);
+    if (self.modules_.chains == nullptr) return self.leave_cluster(call, std::move(reason), how);
+    self.modules_.chains->leave(how, [&self, call, reason, how](std::error_code error) {
+      if (!error) return self.leave_cluster(call, reason, how);
+      self.observers_->notify(&node_observer::on_leaving, false);
+      self.plain_calls_.complete(call, error);
+    });
+  });
 }
 
 void node_impl::leave_cluster(call_id call, std::string reason, const leave_options& how) {
@@ -395,10 +407,10 @@ void node_impl::leave_cluster(call_id call, std::string reason, const leave_opti
 template <class Signature, class Begin, class... Results>
 void node_impl::submit_call(waiting_list<Signature> node_impl::* open, completion<Signature> when_over, Begin begin,
                             Results... if_down) {
-  net::submit(shared_from_this(), [=, when_over = std::move(when_over)](node_impl& self) mutable {
-    if (!self.is_up()) return when_over(errc::not_running, std::move(if_down)...);
+  submit(std::move(when_over), [=](node_impl& self, auto caller) mutable {
+    if (!self.is_up()) return caller(errc::not_running, std::move(if_down)...);
     const call_id call = self.next_call_++;
-    (self.*open).add(call, std::move(when_over));
+    (self.*open).add(call, std::move(caller));
     begin(self, call);
     self.update_soon();
   });
@@ -459,9 +471,9 @@ void node_impl::restart_chain(const replication::view_change& what, duration tim
     self.plain_calls_.cancel(call);
     if (self.core_) self.core_->cancel(call);
   });
-  net::submit(shared_from_this(), [asked, when_over = std::move(when_over)](node_impl& self) mutable {
-    if (!self.is_up()) return when_over(self.phase_ == phase::running ? errc::not_serving : errc::not_running);
-    self.plain_calls_.add(asked.call, std::move(when_over));
+  submit(std::move(when_over), [asked](node_impl& self, auto caller) {
+    if (!self.is_up()) return caller(self.phase_ == phase::running ? errc::not_serving : errc::not_running);
+    self.plain_calls_.add(asked.call, std::move(caller));
     self.core_->recover(asked, clock::now());
     self.update_soon();
   });
@@ -470,11 +482,11 @@ void node_impl::restart_chain(const replication::view_change& what, duration tim
 void node_impl::can_stop(duration timeout, completion<can_stop_signature> when_over) {
   if (timeout < std::chrono::milliseconds{1} || timeout > membership::query_timeout_max)
     return when_over(errc::invalid_argument, {});
-  net::submit(shared_from_this(), [timeout, when_over = std::move(when_over)](node_impl& self) mutable {
-    if (self.phase_ != phase::running) return when_over(errc::not_running, {});
-    if (!self.core_) return when_over({}, std::string{down_remark});
+  submit(std::move(when_over), [timeout](node_impl& self, auto caller) {
+    if (self.phase_ != phase::running) return caller(errc::not_running, {});
+    if (!self.core_) return caller({}, std::string{down_remark});
     const call_id call = self.next_call_++;
-    self.text_calls_.add(call, std::move(when_over));
+    self.text_calls_.add(call, std::move(caller));
     if (self.modules_.chains == nullptr) return self.check_own_chain(call, timeout);
     self.modules_.chains->check_stop(timeout, [&self, call, timeout](std::error_code error, std::string remark) {
       if (!error && remark.empty() && self.modules_.config.chains.has_root) return self.check_own_chain(call, timeout);
@@ -496,11 +508,10 @@ void node_impl::survey(done when_over) {
 void node_impl::resize(std::size_t size, resize_options how, completion<resize_signature> when_over) {
   const call_id call = next_call_++;
   on_cancel(when_over.slot(), shared_from_this(), [call](node_impl& self) { self.cancel_resize(call); });
-  net::submit(shared_from_this(), [call, size, how = std::move(how),
-                                   when_over = std::move(when_over)](node_impl& self) mutable {
-    if (self.phase_ != phase::running) return when_over(errc::not_running, {0, 0, std::string{down_remark}});
-    if (self.resize_results_.size() >= resizes_max) return when_over(errc::busy, {0, 0, "too many resizes are open"});
-    self.resize_results_.add(call, std::move(when_over));
+  submit(std::move(when_over), [call, size, how = std::move(how)](node_impl& self, auto caller) {
+    if (self.phase_ != phase::running) return caller(errc::not_running, {0, 0, std::string{down_remark}});
+    if (self.resize_results_.size() >= resizes_max) return caller(errc::busy, {0, 0, "too many resizes are open"});
+    self.resize_results_.add(call, std::move(caller));
     const auto complete = [&self, call](std::error_code error, resize_result result) {
       self.resize_results_.complete(call, error, std::move(result));
     };
@@ -512,10 +523,10 @@ void node_impl::wait_settled(duration timeout, completion<settled_signature> whe
   if (timeout <= duration{0}) return when_over(errc::invalid_argument, {});
   const call_id call = next_call_++;
   on_cancel(when_over.slot(), shared_from_this(), [call](node_impl& self) { self.cancel_resize(call); });
-  net::submit(shared_from_this(), [call, timeout, when_over = std::move(when_over)](node_impl& self) mutable {
-    if (self.phase_ != phase::running) return when_over(errc::not_running, {});
-    if (self.settled_results_.size() >= resizes_max) return when_over(errc::would_overflow, {});
-    self.settled_results_.add(call, std::move(when_over));
+  submit(std::move(when_over), [call, timeout](node_impl& self, auto caller) {
+    if (self.phase_ != phase::running) return caller(errc::not_running, {});
+    if (self.settled_results_.size() >= resizes_max) return caller(errc::would_overflow, {});
+    self.settled_results_.add(call, std::move(caller));
     const auto complete = [&self, call](std::error_code error, resize_result result) {
       self.settled_results_.complete(call, error, std::move(result.reason));
     };

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "artillery/node.hpp"
-#include "net/event_queue.hpp"
+#include "membership/io/event_target.hpp"
 #include "node/core.hpp"
 #include "node/io/action_runner.hpp"
 #include "node/io/node_life.hpp"
@@ -42,6 +42,7 @@ public:
 
   void run(done when_over);
   void next_event(completion<event_signature> waiting);
+  void warn(std::string text);
   void set_tags(membership::tag_map tags);
   [[nodiscard]] membership::tag_map tags() const;
   void leave(std::string reason, const leave_options& how, done when_over);
@@ -66,6 +67,7 @@ public:
   void visit_metrics(const metric_sink& visit) const;
 
 private:
+  using application_events = membership::event_target_of<node_event, node_overflow>;
   enum class phase : std::uint8_t { idle, running, stopped };
   /// What other threads know of the strand's state.
   struct snapshot {
@@ -84,6 +86,10 @@ private:
   void start_chains();
   void stop(std::error_code why);
   void end_run();
+  /// Runs `function(node_impl&, completion)` on the strand, or aborts the call if the node is destroyed by then. A
+  /// queued call does not own the node, since the executor may never run again.
+  template <class Function, class... Results>
+  void submit(completion<void(std::error_code, Results...)> when_over, Function function);
   /// Adds a call to the list `open`, and then runs `begin` with its id. `if_down`: the results if the node is not up.
   template <class Signature, class Begin, class... Results>
   void submit_call(waiting_list<Signature> node_impl::* open, completion<Signature> when_over, Begin begin,
@@ -97,6 +103,7 @@ private:
   void watch_keys();
   void pull_alarms();
   void pull_discovery();
+  void divert_membership();
   void pull_membership();
   void pull_replication();
   void publish(node_event what);
@@ -119,7 +126,7 @@ private:
   membership::tag_map first_tags_;  ///< the user's, until then
   bool is_update_posted_ = false;
   asio::steady_timer timer_;
-  net::event_queue<node_event> events_;
+  const std::shared_ptr<application_events> events_;  ///< the cluster writes to it directly
   done run_done_;
   std::error_code stopped_by_ = asio::error::operation_aborted;
   // The user's calls that the core completes. They share one range of ids.

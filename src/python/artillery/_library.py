@@ -76,7 +76,8 @@ class Options(Structure):
     _fields_ = [("size", c_size_t), ("callback", c_void_p), ("user_data", c_void_p), ("timeout_ms", c_int64),
                 ("ttl_ms", c_int64), ("bound", c_uint64), ("version", Version), ("cursor", Bytes), ("poll", c_int),
                 ("consistency", c_int), ("condition", c_int), ("limit", c_int), ("reverse", c_int),
-                ("keys_only", c_int), ("session", c_int64), ("grace_ms", c_int), ("ends_with_node", c_int)]
+                ("keys_only", c_int), ("session", c_int64), ("grace_ms", c_int), ("ends_with_node", c_int),
+                ("wait_for_room", c_int64)]
 
 
 class Step(Structure):

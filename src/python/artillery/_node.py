@@ -341,10 +341,14 @@ class Node:
         group = values.to_tags(tags or {})
         await self._calls.call("broadcast_to", group, len(group), to_bytes(topic), to_bytes(payload))
 
-    async def send(self, member_id: str, topic: Data, payload: Data = b"", *, timeout: float | None = None) -> None:
-        """Sends a message to one member, and waits until it is in that member's queue of events."""
+    async def send(self, member_id: str, topic: Data, payload: Data = b"", *, timeout: float | None = None,
+                   wait_for_room: bool = False) -> None:
+        """Sends a message to one member, and waits until it is in that member's queue of events.
+
+        Raises `Busy` if that queue stays full, or, without `wait_for_room`, if too many messages are unconfirmed.
+        """
         await self._calls.call("send", to_text(member_id, "the member's id"), to_bytes(topic), to_bytes(payload),
-                               timeout_ms=milliseconds(timeout, "timeout"))
+                               timeout_ms=milliseconds(timeout, "timeout"), wait_for_room=bool(wait_for_room))
 
     # ---- shared state and owners: these need no chain ----
 

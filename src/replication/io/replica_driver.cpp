@@ -1072,11 +1072,7 @@ log_sink replica_driver::shared_log() {
 }
 
 void replica_driver::next_event(detail::completion<event_signature> done) {
-  const auto number = events_.reserve();
-  const auto self = shared();
-  detail::on_cancel(done.slot(), self, [number](replica_driver& own) { own.events_.cancel(number); });
-  submit(self,
-         [number, done = std::move(done)](replica_driver& own) mutable { own.events_.next(number, std::move(done)); });
+  events_.read(std::move(done));
 }
 
 endpoint replica_driver::reached_at() const {

@@ -8,6 +8,14 @@
 #include "replication/mutant.hpp"
 
 namespace artillery::replication {
+namespace {
+
+bool lets_waiter_retry(std::error_code error) noexcept {
+  return error == errc::timed_out || error == errc::outcome_unknown || error == errc::compacted ||
+         error == errc::future_version;
+}
+
+}  // namespace
 
 lock_waiter::lock_waiter(bytes key, bytes value, session_id session)
     : key_{std::move(key)}, value_{std::move(value)}, session_{session}, queue_{lock_queue_of(key_.text())} {}
@@ -15,8 +23,14 @@ lock_waiter::lock_waiter(bytes key, bytes value, session_id session)
 std::optional<lock_waiter::request> lock_waiter::next_request(time_point now) {
   if (is_asking_) return std::nullopt;
   if (ended_) {
-    is_asking_ = std::exchange(may_have_entry_, false);
-    return is_asking_ ? std::optional<request>{transaction{}.erase(entry_)} : std::nullopt;
+    if (std::exchange(may_have_entry_, false)) {
+      is_asking_ = true;
+      step_ = step::check;  // its answer is not that of a take
+      return transaction{}.erase(entry_);
+    }
+    is_asking_ = is_undoing() && now >= due_at_;
+    if (step_ != step::release) step_ = step::find_own;
+    return is_asking_ ? std::optional{request_of_step()} : std::nullopt;
   }
   if (now < due_at_ && !is_woken_) return std::nullopt;
   is_asking_ = true;
@@ -40,6 +54,8 @@ lock_waiter::request lock_waiter::request_of_step() const {
     case step::find_first: return scan({queue_.from(), entry_}, scan_options{}.limit(evicted_at_once_max));
     case step::find_previous: return scan({queue_.from(), entry_}, scan_options{}.limit(1).reverse());
     case step::evict: return stall_.eviction;
+    case step::find_own: return query{.keys = {key_}};
+    case step::release: return transaction{}.if_version(key_, own_token_).erase(key_);
     case step::take: break;
   }
   return transaction{}.if_absent(key_).put(key_, value_, lasts).erase(entry_);
@@ -53,9 +69,7 @@ std::optional<query> lock_waiter::next_watch() {
 bool lock_waiter::accept_answer(std::error_code error, time_point now) {
   is_asking_ = false;
   if (ended_ || !error) return !ended_;
-  const bool passes = error == errc::timed_out || error == errc::outcome_unknown || error == errc::compacted ||
-                      error == errc::future_version;
-  if (!passes) end({error});
+  if (!lets_waiter_retry(error)) end({error});
   // The check also shows whether a write with an unknown outcome has happened.
   if (!entry_.empty()) step_ = step::check;
   due_at_ = now + retry_pause;
@@ -64,6 +78,8 @@ bool lock_waiter::accept_answer(std::error_code error, time_point now) {
 }
 
 void lock_waiter::on_read(std::error_code error, const objects_result& found, time_point now) {
+  if (step_ == step::find_own)
+    return on_undo_answer(error, found.objects.empty() ? nullptr : &found.objects.front(), now);
   if (!accept_answer(error, now)) return;
   if (step_ == step::find_last) return on_last(found);
   if (step_ == step::check) return on_check(found, now);
@@ -71,6 +87,8 @@ void lock_waiter::on_read(std::error_code error, const objects_result& found, ti
 }
 
 void lock_waiter::on_write(std::error_code error, const write_result& result, time_point now) {
+  if (step_ == step::release) return on_undo_answer(error, nullptr, now);
+  if ((step_ == step::take || step_ == step::take_or_enter) && (error || result.applied)) may_have_lock_ = true;
   if (!accept_answer(error, now)) return;
   const step finished = std::exchange(step_, step::check);
   if (!result.applied || (finished != step::take && finished != step::take_or_enter)) return;
@@ -78,8 +96,27 @@ void lock_waiter::on_write(std::error_code error, const write_result& result, ti
   end({{}, result.version});
 }
 
+void lock_waiter::undo(std::uint64_t held_before) {
+  is_undone_ = true;
+  began_at_ = std::max(began_at_, held_before);
+  due_at_ = time_point::min();
+}
+
+void lock_waiter::on_undo_answer(std::error_code error, const entry* lock, time_point now) {
+  is_asking_ = false;
+  if (lets_waiter_retry(error)) {
+    due_at_ = now + retry_pause;
+    return;
+  }
+  may_have_lock_ =
+      !error && lock != nullptr && lock->found() && lock->session == session_ && lock->version.seq > began_at_;
+  if (may_have_lock_) own_token_ = lock->version;
+  step_ = step::release;
+}
+
 /// The position in the log orders most waiters that see the same last ticket.
 void lock_waiter::on_last(const objects_result& found) {
+  began_at_ = found.as_of.seq;
   const bool is_empty_queue = found.objects.empty() || mutant(mutation::newcomer_jumps_queue);
   const std::uint64_t last = found.objects.empty() ? 0 : ticket_of(queue_, found.objects.front().key.text());
   entry_ = lock_entry_key(queue_, std::max(last + 1, found.as_of.seq), session_);
@@ -164,7 +201,7 @@ void lock_waiter::end(const ending& how) {
 }
 
 std::optional<time_point> lock_waiter::next_deadline() const noexcept {
-  return ended_ || is_asking_ ? std::nullopt : std::optional{due_at_};
+  return (ended_ && !is_undoing()) || is_asking_ ? std::nullopt : std::optional{due_at_};
 }
 
 }  // namespace artillery::replication

@@ -52,10 +52,13 @@ public:
   void on_watch(std::error_code error, const query_result& result, time_point now);
   /// Stops waiting. A request that is on its way may still take the lock.
   void give_up(std::error_code why) { end({why}); }
+  /// Call this after the end. Further requests release the lock if this waiter has taken it. `held_before` is the
+  /// highest `seq` of the tokens that the session had before this waiter began.
+  void undo(std::uint64_t held_before);
 
   /// Set once the session holds the lock, or the wait has failed. It never changes again.
   [[nodiscard]] const std::optional<ending>& ended() const noexcept { return ended_; }
-  /// Nothing after the end, and while a request is on its way.
+  /// Nothing while a request is on its way, and after the end unless `undo` has work left.
   [[nodiscard]] std::optional<time_point> next_deadline() const noexcept;
 
 private:
@@ -67,7 +70,9 @@ private:
     find_first,  // the lock was free
     find_previous,
     evict,
-    take
+    take,
+    find_own,  // after `undo`
+    release
   };
   struct watched {
     bytes key;
@@ -84,6 +89,8 @@ private:
   [[nodiscard]] request request_of_step() const;
   /// Returns whether the answer is to be used.
   [[nodiscard]] bool accept_answer(std::error_code error, time_point now);
+  [[nodiscard]] bool is_undoing() const noexcept { return is_undone_ && may_have_lock_; }
+  void on_undo_answer(std::error_code error, const entry* lock, time_point now);
   void on_last(const objects_result& found);
   void on_check(const objects_result& found, time_point now);
   void on_first(const objects_result& found, time_point now);
@@ -102,6 +109,10 @@ private:
   time_point due_at_ = time_point::min();
   bool is_asking_ = false;
   bool may_have_entry_ = false;
+  bool may_have_lock_ = false;  // by a write of this waiter
+  bool is_undone_ = false;
+  std::uint64_t began_at_ = 0;  // all writes of this waiter have a higher `seq`
+  version own_token_{};
   std::optional<version> held_at_;  // position at which the last check found the lock held
   std::optional<watched> watched_;
   bool is_watching_ = false;

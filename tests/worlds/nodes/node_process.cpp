@@ -107,7 +107,7 @@ void node_process::on_member(const membership::event& what) {
     return;
   if (chains_ != nullptr) chains_->on_member(what);
   detail::node_output output;
-  static_cast<void>(core_.on_event(what, modules_.now(), output));
+  core_.on_event(what, modules_.now(), output);
   carry_out(std::move(output));
 }
 

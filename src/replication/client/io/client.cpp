@@ -23,7 +23,9 @@ client& client::operator=(client&& other) noexcept {
 }
 
 client::~client() {
-  if (binding_) binding_->shut_down();  // a handle that was moved from has none
+  if (!binding_) return;  // a handle that was moved from has none
+  // A client has no port or file that another object needs. So it still sends the last calls, if the executor runs.
+  binding_->executor().is_stopped() ? binding_->shut_down() : binding_->stop_soon();
 }
 
 const asio::any_io_executor& client::get_executor() const noexcept {

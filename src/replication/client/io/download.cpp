@@ -1,11 +1,12 @@
 #include <algorithm>
 #include <asio/error.hpp>
-#include <atomic>
 #include <map>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "artillery/replication/object_operations.hpp"
+#include "net/outlet.hpp"
 #include "replication/client/io/composed.hpp"
 #include "replication/model/reserved.hpp"
 
@@ -26,32 +27,29 @@ public:
       if (error || result.found.objects.empty()) return opened_(error ? error : errc::malformed, {});
       entry& object = result.found.objects.front();
       version = object.version;
-      whole_ = std::move(object.value).value_or(bytes{});
-      large_ = decode_large_value(whole_);
-      size = large_ ? large_->size : whole_.size();
+      bytes whole = std::move(object.value).value_or(bytes{});
+      large_ = decode_large_value(whole);
+      size = large_ ? large_->size : whole.size();
+      pieces_.change([&](piece_list& all) {
+        all.count = large_ ? size / large_->piece_size + (size % large_->piece_size == 0 ? 0 : 1) : 1;
+        if (!large_) all.asked[0].emplace(std::error_code{}, std::move(whole));
+      });
       opened_({}, download{std::static_pointer_cast<download_binding>(shared_from_this())});
     });
   }
 
   void read(piece_done done) {
-    const std::uint64_t number = ++calls_;
-    on_cancel(done.slot(), [this, number] {
-      if (number == waiting_call_) cancel();
-    });
-    on_strand([this, number, done = std::move(done)]() mutable {
-      if (done_) return done(errc::already_running, {});
-      if (!large_) return done({}, std::exchange(whole_, {}));
-      if (size_of(next_) == 0) return done({}, {});
-      done_ = std::move(done);
-      waiting_call_ = number;
-      for (std::uint64_t index = next_; index < next_ + pieces_ahead_max && size_of(index) != 0; ++index) {
-        if (pieces_.try_emplace(index).second) fetch(index);
+    std::vector<std::uint64_t> missing;
+    pieces_.change([&](piece_list& all) {
+      for (std::uint64_t index = all.next; index < std::min(all.next + pieces_ahead_max, all.count); ++index) {
+        if (all.asked.try_emplace(index).second) missing.push_back(index);
       }
-      deliver();
     });
+    pieces_.read(std::move(done));
+    for (const std::uint64_t index : missing) fetch(index);
   }
 
-  void cancel() { done_(asio::error::operation_aborted, {}); }
+  void close() { pieces_.close(asio::error::operation_aborted); }
 
   // constant once the user has this object
   replication::version version;
@@ -60,9 +58,19 @@ public:
 private:
   static constexpr std::uint64_t pieces_ahead_max = 4;
 
-  struct fetched {
-    std::error_code error;
-    bytes data;
+  struct piece_list {
+    [[nodiscard]] bool empty() const { return next < count && !(asked.contains(next) && asked.at(next)); }
+    /// An empty piece marks the end. A piece that has failed is asked for again.
+    [[nodiscard]] net::taken<bytes> take() {
+      if (next == count) return std::pair{std::error_code{}, bytes{}};
+      net::taken<bytes> piece = std::move(asked.extract(next).mapped());
+      if (piece && !piece->first) ++next;
+      return piece;
+    }
+
+    std::uint64_t next;
+    std::uint64_t count;
+    std::map<std::uint64_t, net::taken<bytes>> asked;  // by their indexes
   };
 
   [[nodiscard]] std::uint64_t size_of(std::uint64_t index) const noexcept {
@@ -74,29 +82,14 @@ private:
         [this, index](std::error_code error, query_result result) {
           bytes data = result.found.objects.empty() ? bytes{} : result.found.objects.front().value.value_or(bytes{});
           if (!error && data.size() != size_of(index)) error = errc::value_replaced;
-          pieces_[index] = fetched{error, std::move(data)};
-          deliver();
+          pieces_.change([&](piece_list& all) { all.asked[index].emplace(error, error ? bytes{} : std::move(data)); });
         });
   }
 
-  void deliver() {
-    const auto first = pieces_.find(next_);
-    if (!done_ || first == pieces_.end() || !first->second) return;
-    fetched piece = *std::move(first->second);
-    pieces_.erase(first);
-    if (!piece.error) ++next_;
-    done_(piece.error, piece.error ? bytes{} : std::move(piece.data));
-  }
-
   const read_options options_;
-  std::atomic<std::uint64_t> calls_{0};
   detail::completion<object_operations::download_signature> opened_;
-  bytes whole_;  // a value that is not large
-  std::optional<large_value> large_;
-  std::uint64_t next_ = 0;
-  std::map<std::uint64_t, std::optional<fetched>> pieces_;  // that were asked for, by their indexes
-  piece_done done_;
-  std::uint64_t waiting_call_ = 0;
+  std::optional<large_value> large_;  // constant once the user has this object
+  net::outlet<bytes, piece_list> pieces_{piece_list{}, 1};
 };
 
 std::optional<std::uint64_t> large_value_size(const bytes& value) noexcept {
@@ -111,7 +104,7 @@ download& download::operator=(download&& other) noexcept {
 }
 
 download::~download() {
-  if (binding_) binding_->on_strand([&self = *binding_] { self.cancel(); });
+  if (binding_) binding_->close();
 }
 
 std::uint64_t download::size() const noexcept {

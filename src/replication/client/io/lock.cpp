@@ -19,35 +19,76 @@ namespace {
 /// A holder reads the clock at least this often.
 constexpr duration session_check_interval = std::chrono::seconds{1};
 
-/// Runs a `lock_waiter` until it has ended and has left the queue.
+/// Runs a `lock_waiter` until it has ended, has left the queue, and has released a lock that its caller did not get.
+/// The next call of the session for this key begins only then. Otherwise it could return the lock that is released.
 class lock_wait final : public composed {
 public:
-  lock_wait(const std::shared_ptr<chain_access>& chain, lock_waiter waiter,
-            detail::completion<object_operations::lock_signature> done)
-      : composed{chain}, waiter_{std::move(waiter)}, done_{std::move(done)}, timer_{executor()} {}
+  lock_wait(const std::shared_ptr<chain_access>& chain, const bytes& key, bytes value, const session_binding& holder,
+            after_cancel what, detail::completion<object_operations::lock_signature> done)
+      : composed{chain},
+        after_cancel_{what},
+        key_{key.text()},
+        locks_{holder.locks()},
+        waiter_{key, std::move(value), holder.id()},
+        done_{std::move(done)},
+        timer_{executor()} {}
+
+  ~lock_wait() override {
+    if (successor_ != nullptr)
+      detail::post_task(successor_->executor(), detail::task::of([next = successor_] { next->begin(); }));
+    const std::lock_guard guard{locks_->mutex};
+    const auto newest = locks_->newest_calls.find(key_);
+    if (newest != locks_->newest_calls.end() && newest->second.expired()) locks_->newest_calls.erase(newest);
+  }
 
   void start() {
-    on_cancel(done_.slot(), [this] {
-      waiter_.give_up(asio::error::operation_aborted);
-      advance();
+    const auto self = std::static_pointer_cast<lock_wait>(shared_from_this());
+    done_.on_cancel(self, [](lock_wait& own) {
+      if (own.done_) own.undo();
     });
-    on_strand([this] { advance(); });
+    std::unique_lock guard{locks_->mutex};
+    const auto earlier = std::exchange(locks_->newest_calls[key_], self).lock();
+    guard.unlock();
+    if (earlier == nullptr) return on_strand([this] { begin(); });
+    static_cast<lock_wait&>(*earlier).successor_ = self;
   }
 
 private:
+  void begin() {
+    std::unique_lock guard{locks_->mutex};
+    held_before_ = locks_->highest_token;
+    guard.unlock();
+    advance();
+  }
+
+  void undo() {
+    waiter_.give_up(asio::error::operation_aborted);
+    if (after_cancel_ == after_cancel::release_lock) waiter_.undo(held_before_);
+    advance();
+  }
+
   void advance() {
     const time_point now = clock::now();
     if (auto next = waiter_.next_request(now)) std::visit([this](auto& each) { run(std::move(each)); }, *next);
     if (auto next = waiter_.next_watch()) watch_for(std::move(*next));
+    timer_.cancel();
     if (const auto deadline = waiter_.next_deadline()) {
       timer_.expires_after(*deadline - now);
       timer_.async_wait([this, alive = shared_from_this()](std::error_code error) {
         if (!error) advance();
       });
     }
-    if (!waiter_.ended() || !done_) return;
-    done_(waiter_.ended()->error, waiter_.ended()->token);
-    timer_.cancel();
+    if (const auto& how = waiter_.ended(); how && done_) end(*how);
+  }
+
+  void end(const lock_waiter::ending& how) {
+    {
+      const std::lock_guard guard{locks_->mutex};
+      locks_->highest_token = std::max(locks_->highest_token, how.token.seq);
+    }
+    done_(how.error, how.token, [this, alive = shared_from_this()](bool is_delivered) {
+      if (!is_delivered) on_strand([this] { undo(); });
+    });
     watch_cancellation_.emit(asio::cancellation_type::all);
   }
 
@@ -73,8 +114,13 @@ private:
     ask(std::move(asked), strong, read_options{poll_timeout}, then, watch_cancellation_.slot());
   }
 
+  const after_cancel after_cancel_;
+  const std::string key_;
+  const std::shared_ptr<session_locks> locks_;
+  std::shared_ptr<lock_wait> successor_;  // set once, and read only by the destructor
+  std::uint64_t held_before_ = 0;
   lock_waiter waiter_;
-  detail::completion<object_operations::lock_signature> done_;
+  detail::acquisition<version> done_;
   asio::steady_timer timer_;
   asio::cancellation_signal watch_cancellation_;
 };
@@ -136,15 +182,20 @@ private:
 
 }  // namespace
 
-void object_call_detail::start_lock(access chain, bytes key, bytes value, session_id holder,
+void object_call_detail::start_lock(access chain, bytes key, bytes value, std::shared_ptr<session_binding> holder,
                                     completion_with<version> when_over) {
-  if (holder == session_id::none) return when_over(errc::session_ended, {});
+  wait_for_lock(chain, key, std::move(value), holder.get(), after_cancel::release_lock, std::move(when_over));
+}
+
+void wait_for_lock(const std::shared_ptr<chain_access>& chain, const bytes& key, bytes value,
+                   const session_binding* holder, after_cancel what,
+                   detail::completion<object_operations::lock_signature> when_over) {
+  if (holder == nullptr) return when_over(errc::session_ended, {});
   transaction taking;
-  taking.if_absent(key).put(key, value, ends_with(holder));
+  taking.if_absent(key).put(key, value, ends_with(holder->id()));
   if (const objection why = check_transaction(taking, chain->value_size_max())) return when_over(why.error, {});
   const auto one = narrowed(chain, key_range::only(key));
-  lock_waiter decisions{std::move(key), std::move(value), holder};
-  std::make_shared<lock_wait>(one, std::move(decisions), std::move(when_over))->start();
+  std::make_shared<lock_wait>(one, key, std::move(value), *holder, what, std::move(when_over))->start();
 }
 
 void object_call_detail::start_wait_lock_lost(access chain, bytes key, const version& fence,

@@ -31,9 +31,9 @@ public:
   void start(std::size_t value_size_max) {
     if (objection why = check_arguments(value_size_max)) {
       result_.problem_ = std::move(why.text);
-      return done_(why.error, std::move(result_));
+      return complete(why.error);
     }
-    on_cancel(done_.slot(), [this] {
+    done_.on_cancel(shared_from_this(), [this](composed&) {
       decisions_.give_up(asio::error::operation_aborted);
       advance();
     });
@@ -112,7 +112,9 @@ private:
       case step::open_session:
         return calls::start_open_session(to, session_options{options_.time_to_live()}.ends_with(options_.member()),
                                          then<client_session>(opened));
-      case step::wait: return calls::start_lock(to, result_.key_, value_, holder, then<version>(waited));
+      case step::wait:  // a check that follows it may find the lock taken, and return it
+        return wait_for_lock(to, result_.key_, value_, result_.session_.binding_.get(), after_cancel::keep_lock,
+                             then<version>(waited));
       case step::take:
         return calls::start_transact(to, taking(holder), write_options{next.timeout}, then<transaction_result>(taken));
       case step::check:
@@ -137,14 +139,19 @@ private:
     timer_.cancel();
     result_.token_ = how.token;
     if (how.token.is_none()) close_session({});
-    done_(how.error, std::move(result_));
+    complete(how.error);
+  }
+
+  /// A result that is not delivered releases the lock in its destructor.
+  void complete(std::error_code error) {
+    done_(error, std::move(result_), [](bool /*is_delivered*/) {});
   }
 
   const lock_options options_;
   const bytes value_;
   lock_acquisition decisions_;
   held_lock result_;
-  object_call_detail::completion_with<held_lock> done_;
+  detail::acquisition<held_lock> done_;
   asio::steady_timer timer_;
   asio::cancellation_signal step_cancellation_;
   std::uint64_t steps_ = 0;  // identifies the step whose result is expected

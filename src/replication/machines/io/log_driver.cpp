@@ -127,7 +127,7 @@ void log_driver::let_go() noexcept {
   std::unique_ptr<machines::log_threads> threads = std::move(threads_);
   guard.unlock();
   inputs_->close();
-  shut_down();
+  stop_soon();
   if (threads == nullptr) return;
   threads.reset();  // not under the mutex: the machine may ask for the status
   port_->release();
@@ -212,6 +212,7 @@ void log_driver::submitted(ticket request, std::error_code error, submit_result 
 void log_driver::put(machines::log_call asked) {
   const auto shared = [this] { return std::static_pointer_cast<log_driver>(shared_from_this()); };
   asked.number = next_call_.fetch_add(1, std::memory_order_relaxed);
+  if (auto* lead = std::get_if<machines::lead_call>(&asked.what)) guard_lead(*lead, asked.number);
   const auto slot = std::visit([](const auto& each) { return each.done.slot(); }, asked.what);
   if (slot.is_connected())
     detail::on_cancel(slot, shared(), [number = asked.number](log_driver& self) { self.cancel(number); });
@@ -224,6 +225,24 @@ void log_driver::put(machines::log_call asked) {
   // The step runs after all handlers that are ready now, so their calls share it.
   if (taken == inbox<machines::log_call>::taken::first)
     asio::post(executor(), detail::task::of([self = shared()] { self->wake(); }));
+}
+
+/// Ends a term whose call is cancelled just before its handler runs. The node would otherwise lead without a writer.
+void log_driver::guard_lead(machines::lead_call& call, ticket number) {
+  const auto self = std::static_pointer_cast<log_driver>(shared_from_this());
+  detail::acquisition<std::uint64_t> caller{std::move(call.done)};
+  caller.on_cancel(self, [number](log_driver& own) { own.cancel(number); });
+  auto ended = [weak = std::weak_ptr{self}, caller = std::move(caller)](std::error_code error,
+                                                                        std::uint64_t term) mutable {
+    caller(error, term, [weak, term](bool is_delivered) {
+      const auto own = weak.lock();
+      if (own == nullptr) return;
+      if (is_delivered) own->delivered_term_ = term;
+      if (own->delivered_term_ != term)
+        own->put({machines::resign_call{term, {}, {[](std::error_code) {}, own->user_executor()}}});
+    });
+  };
+  call.done = {std::move(ended), user_executor()};
 }
 
 void log_driver::drop_entry_of_term() {

@@ -83,6 +83,7 @@ private:
   void take_step(time_point now);
   void follow(const machines::host_state& host);
   void begin(machines::log_call& asked, const machines::log_context& at);
+  void guard_lead(machines::lead_call& call, ticket number);
   void cancel(ticket number);
   void end_with(std::error_code error, std::string problem);
   void pass_on_results(std::error_code ended);
@@ -102,6 +103,7 @@ private:
   mutable std::atomic<bool> has_tried_barrier_{false};  // since the last step
   std::atomic<bool> has_dropped_entry_{false};          // likewise
   std::atomic<ticket> next_call_{1};
+  std::atomic<std::uint64_t> delivered_term_{0};  // the newest result of `async_lead`
   std::atomic<bool> is_detached_{false};
   inbox<machines::log_call> calls_;
 

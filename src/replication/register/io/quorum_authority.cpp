@@ -126,10 +126,7 @@ void quorum_authority::start_hand_over(const binding& self, const voter_hand_ove
 
 void quorum_authority::start_next_event(const binding& self,
                                         detail::completion<void(std::error_code, quorum_event)> done) {
-  const auto number = self->events.reserve();
-  detail::on_cancel(done.slot(), self, [number](quorum_driver& of) { of.events.cancel(number); });
-  net::submit(self,
-              [number, done = std::move(done)](quorum_driver& of) mutable { of.events.next(number, std::move(done)); });
+  self->events.read(std::move(done));
 }
 
 std::error_code quorum_authority::use_voters(std::vector<voter_address> voters) {

@@ -309,11 +309,14 @@ void quorum_driver::disk_changed(std::error_code error) {
                           ". Until it can, it takes no part in changes of the view. It tries again by itself"});
 }
 
-void quorum_driver::on_stop(std::error_code why) {
+void quorum_driver::on_release() {
   begin_timer_.cancel();
   if (!writer_->release())
     log(log_level::warning,
         "the disk hangs: " + options.directory + " stays locked until a write of the vote has ended");
+}
+
+void quorum_driver::on_stop(std::error_code why) {
   board_->stopped();
   events.close(why);
   starting.close(why);

@@ -76,14 +76,15 @@ public:
   const quorum_config options;
   // thread-safe
   quorum_board& seen() const noexcept { return *board_; }
+  net::event_queue<quorum_event> events;
 
   // on the strand
-  net::event_queue<quorum_event> events;
   detail::waiting_list<void(std::error_code, endpoint)> starting;
   detail::waiting_list<void(std::error_code, view)> founding_calls;
 
 private:
   std::error_code on_start() override;
+  void on_release() override;
   void on_stop(std::error_code why) override;
   void on_event(quorum_core_event what) override;
   void after_input(time_point /*now*/) override { board_->post(core()); }
