@@ -9,6 +9,7 @@
 #include "worlds/membership/membership_liveness.hpp"
 #include "worlds/membership/membership_swarm.hpp"
 #include "worlds/membership/membership_world.hpp"
+#include "worlds/membership/reader_run.hpp"
 
 namespace artillery::sim {
 namespace {
@@ -389,6 +390,7 @@ membership_swarm membership_swarm_of(std::uint64_t seed, const run_options& opti
 run_result run_membership_seed(std::uint64_t seed, const run_options& options) {
   run_result result = run{seed, options}.result();
   add_fleet_run(seed, options, result);
+  if (seed % 4 == 1) add_reader_run(seed, options, result);
   return result;
 }
 
