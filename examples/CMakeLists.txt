@@ -37,6 +37,13 @@ artillery_example(hello LINKS node)
 # Without replication: `artillery/node/forward_seeds.hpp` needs only these two modules.
 artillery_example(find_members LINKS discovery membership)
 
+# A peer, which tests/system/embedding runs.
+add_executable(example_share_files share_files.cpp)
+target_link_libraries(example_share_files PRIVATE artillery_node artillery_warnings)
+set_target_properties(example_share_files PROPERTIES CXX_EXTENSIONS OFF)
+artillery_reuse_precompiled(example_share_files artillery_example_headers)
+artillery_tier(system example_share_files)
+
 # A whole protocol with its tests.
 artillery_example(lease_election LINKS sim_driver)
 add_test(NAME "example: lease_election finds and shrinks its planted bug" COMMAND example_lease_election bug)
