@@ -28,6 +28,13 @@ if(TARGET artillery_tls)
   artillery_bench(keys SOURCES keys.cpp LINKS tls membership replication base)
 endif()
 
+# `./dev bench messages` installs ZeroMQ.
+find_library(ARTILLERY_ZMQ_LIBRARY zmq)
+mark_as_advanced(ARTILLERY_ZMQ_LIBRARY)
+if(ARTILLERY_ZMQ_LIBRARY)
+  artillery_bench(messages SOURCES messages.cpp LINKS membership ${ARTILLERY_ZMQ_LIBRARY})
+endif()
+
 add_subdirectory(peers/state_machine)
 
 # Builds <peer>_peer for a benchmark. Debian installs the sources of Go libraries in a separate tree. Nothing is downloaded.

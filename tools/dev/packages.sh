@@ -17,6 +17,7 @@ packages_clusters="python3 iproute2 strace"
 packages_mdns="libavahi-client3 libavahi-core7 libdaemon0 dbus-daemon python3-zeroconf"
 packages_redis="libatomic1 libjemalloc2 liblzf1 libssl3t64|libssl3 libsystemd0"
 packages_raft="libraft-dev libuv1-dev"
+packages_zeromq="libzmq3-dev"
 packages_pip="python3-pip python3-setuptools python3-wheel"
 packages_pages="zsh fish mandoc"
 packages_site="mkdocs python3-pymdownx python3-yaml doxygen"
@@ -232,6 +233,6 @@ command_setup() {
   need_toolchain bench
   need "$packages_clang" "$packages_format" "$packages_tidy" "$packages_script_lint" "$packages_plot" "$packages_peers" \
     "$packages_pip" "$packages_pages" "$packages_site" "$packages_debian" "$packages_clean_root" "$packages_browser" \
-    "$packages_mdns" "$packages_redis" "$packages_raft" "$packages_aarch64" "$packages_released"
+    "$packages_mdns" "$packages_redis" "$packages_raft" "$packages_zeromq" "$packages_aarch64" "$packages_released"
   say "dev: everything is installed"
 }
