@@ -113,6 +113,19 @@ TEST_CASE("sleeping peers do not make the sends to a healthy one fail", "[member
   all.check_all_confirmed_are_read();
 }
 
+TEST_CASE("forty stuck members leave room for the messages to a healthy one", "[membership][readers]") {
+  members all{42};
+  for (sim::host each = 2; each < 42; ++each) {
+    all.world().suspend(each, 3s);
+    while (!all.result(all.send(0, each, "part", mebibyte))) {
+    }
+  }
+  CHECK_FALSE(all.send_and_wait(1, mebibyte));
+  calls small;
+  for (int i = 0; i < 16; ++i) small.push_back(all.send(0, 1, "part", 1'000));
+  CHECK(all.await(small, 1s) == results{{{}, 16}});
+}
+
 TEST_CASE("if a peer vanishes in mid-transfer, the errors say which messages may have arrived",
           "[membership][readers]") {
   members three{3};

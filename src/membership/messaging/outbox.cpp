@@ -12,15 +12,23 @@ send_load load_of(const waiting_message& m) noexcept {
   return m.is_excess ? send_load{.excess = 1} : send_load{.count = 1, .bytes = m.payload.size()};
 }
 
-/// Each user of a shared limit may take as much as it leaves free, and always one message that fits. So users that are
-/// stuck never use up the limit, unless there are very many. `own` is a part of `all`.
-bool is_within_share(const send_load& own, const send_load& all, const send_load& added, std::size_t factor,
+/// A limit that several users share, in multiples of the limits for one topic.
+struct shared_limit {
+  std::size_t total;
+  std::size_t reserve;  ///< only for small users
+};
+
+/// A user may take as much as it leaves free, beside the reserve. A small user, which has one message or a sixteenth of
+/// the limit for a topic, may take all that is left. So users that are stuck block others only if there are dozens.
+/// `own` is a part of `all`.
+bool is_within_share(const send_load& own, const send_load& all, const send_load& added, shared_limit shared,
                      const config& limits) noexcept {
-  const bool may_take_all = own.messages() == 0 || mutant(mutation::takes_whole_budget);
-  const auto fits = [&](std::size_t send_load::* unit, std::size_t limit) {
-    const std::size_t left_free = may_take_all ? 0 : own.*unit + added.*unit;
-    return added.*unit == 0 ||
-           all.*unit + added.*unit + left_free <= std::min(limit, SIZE_MAX / total_limit_factor) * factor;
+  const auto fits = [&](std::size_t send_load::* unit, std::size_t of_topic) {
+    const std::size_t limit = std::min(of_topic, SIZE_MAX / 4 / total_limit_factor);
+    const std::size_t wanted = own.*unit + added.*unit;
+    const bool is_small = own.messages() == 0 || wanted <= limit / 16 || mutant(mutation::takes_whole_budget);
+    const std::size_t left_free = is_small ? 0 : wanted + limit * shared.reserve;
+    return added.*unit == 0 || all.*unit + added.*unit + left_free <= limit * shared.total;
   };
   return fits(&send_load::count, limits.messages_max) && fits(&send_load::bytes, limits.messages_bytes_max) &&
          fits(&send_load::excess, messages_excess_max);
@@ -41,9 +49,9 @@ bool outbox::has_room(const waiting_message& what, const send_load& total, const
   send_load of_topic = known == topics_.end() ? send_load{} : known->second.load;
   if (what.question != 0) of_topic = answers_.load;
   const send_load added = load_of(what);
-  const bool fits_member = is_within_share(of_topic, load_, added, member_limit_factor, limits);
+  const bool fits_member = is_within_share(of_topic, load_, added, {member_limit_factor, 0}, limits);
   return (fits_member || mutant(mutation::takes_whole_budget)) &&
-         is_within_share(of_topic.messages() == 0 ? of_topic : load_, total, added, total_limit_factor, limits);
+         is_within_share(of_topic.messages() == 0 ? of_topic : load_, total, added, {total_limit_factor, 3}, limits);
 }
 
 outbox::topic_state& outbox::topic_of(const waiting_message& m) {
