@@ -2,6 +2,8 @@
 #include "artillery/node.hpp"
 
 #include <algorithm>
+#include <chrono>
+#include <future>
 #include <utility>
 
 #include "base/metrics.hpp"
@@ -18,6 +20,17 @@
 namespace artillery {
 
 namespace {
+
+/// A handler of the node that runs on another thread keeps the node until it returns, and may still write to its
+/// directory. The wait has a limit, since that handler may be in a log sink that waits for this thread.
+void await_running_handler(const net::strand& on) {
+  constexpr std::chrono::seconds wait_max{5};
+  if (on.running_in_this_thread()) return;
+  std::promise<void> until_destroyed;
+  const std::future<void> ended = until_destroyed.get_future();
+  on.run_now(detail::task::of([kept = std::move(until_destroyed)] {}));
+  ended.wait_for(wait_max);
+}
 
 /// Checked before membership is used: after the node has ended, membership would return the reason for that and not
 /// `not_running`.
@@ -61,7 +74,11 @@ node& node::operator=(node&& other) noexcept {
 }
 
 node::~node() {
-  if (impl_ != nullptr) impl_->observers().notify(&detail::node_observer::on_destroyed);
+  if (impl_ == nullptr) return;
+  impl_->observers().notify(&detail::node_observer::on_destroyed);
+  const net::strand strand = impl_->executor();
+  impl_.reset();
+  await_running_handler(strand);
 }
 
 node detail::node_embedding::share(const node& at) {

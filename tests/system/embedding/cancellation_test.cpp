@@ -329,4 +329,15 @@ TEST_CASE("a leader resigns when its work throws or is cancelled, and stops when
   CHECK_NOTHROW(host.run(elections(alone)));
 }
 
+TEST_CASE("the work under a lock is cancelled when its node is destroyed", "[embedding]") {
+  host_program host;
+  std::optional<node> alone{std::in_place, host.context.get_executor(), host.config(1)};
+  host.connect({&*alone});
+  held_lock lock = awaited(alone->async_acquire_lock("lock", "", lock_options{}.time_to_live(1h), use_future));
+  auto held = lock.async_hold(endless_leader(), use_future);
+  awaited(alone->async_put("key", "value", use_future));
+  alone.reset();
+  CHECK(awaited(std::move(held)).has_value());
+}
+
 }  // namespace embedding_test

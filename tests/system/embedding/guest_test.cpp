@@ -159,6 +159,30 @@ TEST_CASE("a node can replace one that is destroyed while the threads of its con
   }
 }
 
+TEST_CASE("the destructor of a node waits for its handler that runs on another thread", "[embedding]") {
+  const support::scratch_directory scratch;
+  std::promise<void> in_handler;
+  std::atomic<bool> has_returned{false};
+  host_program host;
+  node_config settings = host.config(1);
+  settings.directory = scratch.file("node");
+  std::filesystem::create_directory(settings.directory);
+  std::ofstream{settings.directory + "/node"} << "0";  // the start warns that this id is cut short
+  settings.log = [&](log_level, std::string_view, std::string_view text) {
+    if (text.find("cut short") == std::string_view::npos) return;
+    in_handler.set_value();
+    std::promise<void> never;
+    never.get_future().wait_for(100ms);
+    has_returned = true;
+  };
+  {
+    node former{host.context.get_executor(), settings};
+    former.async_run(asio::detached);
+    awaited(in_handler.get_future());
+  }
+  CHECK(has_returned);
+}
+
 TEST_CASE("the library's threads block signals", "[embedding]") {
   const kind what = GENERATE(kind::one_chain, kind::with_log, kind::rocksdb);
   const support::scratch_directory scratch;

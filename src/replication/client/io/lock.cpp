@@ -159,6 +159,9 @@ private:
     if (!next) return;
     const read_options options = next->what == query::kind::changes ? read_options{poll_timeout} : read_options{};
     const auto then = [this](std::error_code error, const query_result& result) {
+      // The node or client has ended. The session would notice that only at its next renewal.
+      if (error == errc::not_running || error == asio::error::operation_aborted)
+        return end({}, {lock_loss::reason::session_ended, clock::now()});
       holder_.on_answer(error, result, clock::now());
       advance();
     };
