@@ -68,7 +68,7 @@ const char* describe(errc code) noexcept {
              "node, and 'artillery' for a client or a replica";
     case errc::checksum_mismatch: return "the checksum does not match";
     case errc::has_left: return "this node has left the cluster";
-    case errc::unknown_member: return "no such member is known";
+    case errc::unknown_member: return "no such member is known, or it has failed or left";
     case errc::stale_epoch: return "the request was made in an older view; nothing changed";
     case errc::not_serving: return "this node does not serve the chain";
     case errc::not_head: return "this replica is not the head of the chain";

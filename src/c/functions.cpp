@@ -447,7 +447,10 @@ artillery_call artillery_send(artillery_node* host, const char* member_id, artil
     how.timeout = timeout_from(options, how.timeout);
     how.wait_for_room = options.wait_for_room != 0;
     return once_started([to = member_from(member_id), about = topic_from(topic), content = payload_from(payload), how](
-                            node& at, operation& call) { at.async_send(to, about, content, how, call.handler()); });
+                            node& at, operation& call) {
+      call.is_message = true;
+      at.async_send(to, about, content, how, call.handler());
+    });
   });
 }
 

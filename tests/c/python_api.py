@@ -198,6 +198,9 @@ class Test(unittest.IsolatedAsyncioTestCase):
                 if event.kind in (EventKind.MESSAGE, EventKind.BROADCAST):
                     payloads.append(event.payload)
         await sends
+        results = await asyncio.gather(*(ann.send(receiver.id, "part", timeout=1) for _ in range(400)),
+                                       return_exceptions=True)
+        self.assertIn("set wait_for_room", str(results[-1]))
         payloads.remove(b"")  # the broadcast
         self.assertEqual([int(each) for each in payloads], list(range(400)))
 

@@ -28,6 +28,16 @@ std::error_code add_any_seed(node& to, std::string_view seed) {
   return at ? to.add_seed(*at) : to.add_seed(seed);
 }
 
+/// Returns nothing if the error's own text suits a message.
+std::string explain_for_message(std::error_code error) {
+  if (error == errc::timed_out) return "the member did not confirm the message in time; it may or may not have arrived";
+  if (error == errc::outcome_unknown)
+    return "the member left or failed before it confirmed the message; it may or may not have arrived";
+  if (error == errc::would_overflow)
+    return "too many messages are unconfirmed, and this one was not sent: set wait_for_room, or send fewer at a time";
+  return {};
+}
+
 std::shared_ptr<admin::server> open_admin([[maybe_unused]] const node& of, const admin::config& wanted) {
   if (wanted.socket.empty() && !wanted.http) return nullptr;
 #ifdef ARTILLERY_C_HAS_ADMIN
@@ -207,7 +217,8 @@ void node_host::next_event(operation& call) {
 void node_host::complete(operation& call, std::error_code error, const std::function<void(result&)>& fill) {
   auto outcome = std::make_unique<result>();
   try {
-    if (error) outcome->fail(status_of(error), explain(error));
+    const std::string of_message = call.is_message ? explain_for_message(error) : std::string{};
+    if (error) outcome->fail(status_of(error), of_message.empty() ? explain(error) : of_message);
     if (fill) fill(*outcome);
   } catch (...) {
     outcome->fail_by_exception();

@@ -35,7 +35,8 @@ public:
     artillery_call number = 0;
     asio::cancellation_signal cancellation;
     bool is_cancelled = false;
-    starter deferred;  ///< set while the call waits for the node's start
+    bool is_message = false;  ///< its errors are not those of a chain
+    starter deferred;         ///< set while the call waits for the node's start
     replication::watch watch;
 
     /// Passes a cancellation on to a step that has begun after it.

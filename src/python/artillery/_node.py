@@ -345,7 +345,8 @@ class Node:
                    wait_for_room: bool = False) -> None:
         """Sends a message to one member, and waits until it is in that member's queue of events.
 
-        Raises `Busy` if that queue stays full, or, without `wait_for_room`, if too many messages are unconfirmed.
+        Raises an `Error` with `Status.BUSY` if that queue stays full, or, without `wait_for_room`, if too many messages
+        are unconfirmed. After a timeout or a cancellation, the message may still arrive.
         """
         await self._calls.call("send", to_text(member_id, "the member's id"), to_bytes(topic), to_bytes(payload),
                                timeout_ms=milliseconds(timeout, "timeout"), wait_for_room=bool(wait_for_room))
