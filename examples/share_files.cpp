@@ -1,5 +1,5 @@
-// File sharing on a LAN. Each peer offers the files of its directory, and fetches those that it lacks. A transfer
-// resumes after either peer has slept or restarted. Files must not change, and anyone on the network can join.
+// File sharing on a LAN. Each peer offers the files that its directory has at the start, and fetches those whose names
+// it lacks. A transfer resumes after either peer has slept or restarted. Anyone on the network can join.
 //
 //   share_files <directory> <cluster> [<address>:0 [<MiB per second>]]
 #include <algorithm>
@@ -13,6 +13,7 @@
 #include <asio/thread_pool.hpp>
 #include <asio/use_awaitable.hpp>
 #include <asio/use_future.hpp>
+#include <cerrno>
 #include <charconv>
 #include <csignal>
 #include <filesystem>
@@ -34,7 +35,7 @@ using asio::use_awaitable;
 // Names come from other peers. This rejects paths, "..", and the hidden files that hold unfinished transfers.
 bool is_plain_name(std::string_view name) {
   const auto is_plain = [](unsigned char letter) { return letter >= ' ' && letter != '/'; };
-  return !name.empty() && name.size() <= 200 && name.front() != '.' && std::ranges::all_of(name, is_plain);
+  return !name.empty() && name.front() != '.' && std::ranges::all_of(name, is_plain);
 }
 
 std::uint64_t number_in(std::string_view text) {
@@ -43,9 +44,16 @@ std::uint64_t number_in(std::string_view text) {
   return number;
 }
 
-// A request is "<offset>/<name>/". Each part of a file begins with such a header, too.
-std::string header(std::uint64_t offset, const std::string& name) {
-  return std::to_string(offset) + '/' + name + '/';
+// "<size>-<time of the last write>" tells files of one name apart, so that their parts are never mixed.
+std::string version_of(const fs::path& file) {
+  std::error_code missing;
+  const std::uintmax_t size = fs::file_size(file, missing);
+  return std::to_string(size) + '-' + std::to_string(fs::last_write_time(file, missing).time_since_epoch().count());
+}
+
+// A request is such a header, and each part of a file begins with one.
+std::string header(std::uint64_t offset, const std::string& name, const std::string& version) {
+  return std::to_string(offset) + '/' + name + '/' + version + '/';
 }
 
 struct peer {
@@ -58,19 +66,23 @@ struct peer {
   std::set<std::string> refused{};
 
   awaitable<void> offer(std::string name) {
-    const std::string size = std::to_string(fs::file_size(directory / name));
-    co_await node.shared_state().async_put("file/" + name, size, use_awaitable);
+    const std::string version = version_of(directory / name);
+    co_await node.shared_state().async_put("file/" + name, version, use_awaitable);
   }
 
   // Sends until the file ends, or the receiver asks for something else. Each send waits while the receiver is behind.
-  awaitable<void> send(node_id to, std::string name, std::uint64_t offset) {
+  awaitable<void> send(node_id to, std::string name, std::string version, std::uint64_t offset) {
     const std::uint64_t request = ++request_counts[to];
     std::ifstream file{directory / name, std::ios::binary};
     file.seekg(static_cast<std::streamoff>(offset));
     std::string data(512 << 10, '\0');
-    while (request_counts[to] == request && file.read(data.data(), std::ssize(data)).gcount() > 0) {
-      const auto size = static_cast<std::size_t>(file.gcount());
-      co_await node.async_send(to, "part", header(offset, name).append(data, 0, size), {}, use_awaitable);
+    while (request_counts[to] == request && offset < number_in(version)) {
+      const auto size = static_cast<std::size_t>(file.read(data.data(), std::ssize(data)).gcount());
+      if (size == 0 || version_of(directory / name) != version) {
+        std::cerr << name << ": no longer offered, since it has changed or cannot be read\n";
+        co_return co_await node.shared_state().async_erase("file/" + name, use_awaitable);
+      }
+      co_await node.async_send(to, "part", header(offset, name, version).append(data, 0, size), {}, use_awaitable);
       offset += size;
     }
   }
@@ -87,29 +99,31 @@ struct peer {
       const std::string_view text = request->payload.text();
       const std::string_view rest = text.substr(text.find('/') + 1);
       const std::string name{rest.substr(0, rest.find('/'))};
-      if (!node.shared_state().get(node.id(), "file/" + name)) continue;  // only what this peer offers
-      // If a send fails, the receiver asks again.
-      co_spawn(co_await asio::this_coro::executor, send(request->origin, name, number_in(text)), asio::detached);
+      const auto version = node.shared_state().get(node.id(), "file/" + name);
+      if (!version) continue;  // only what this peer offers
+      auto sending = send(request->origin, name, std::string{version->text()}, number_in(text));
+      co_spawn(co_await asio::this_coro::executor, std::move(sending), asio::detached);  // the receiver retries
     }
   }
 
   // Returns when the file is complete, or when no part has arrived for three seconds.
-  awaitable<void> fetch(node_id owner, std::string name, std::uint64_t size) {
-    const fs::path partial = directory / ('.' + name + '.' + std::to_string(size));
+  awaitable<void> fetch(node_id owner, std::string name, std::string version) {
+    const fs::path partial = directory / ('.' + name + '.' + version);
     std::ofstream file{partial, std::ios::binary | std::ios::app};
-    file.exceptions(std::ios::failbit | std::ios::badbit);
+    if (!file) throw std::system_error{errno, std::generic_category(), partial};
+    const std::uint64_t size = number_in(version);
     std::uint64_t offset = fs::file_size(partial);
-    node.async_send(owner, "get", header(offset, name), {.timeout = 3s}, asio::detached);
+    node.async_send(owner, "get", header(offset, name, version), {.timeout = 3s}, asio::detached);
     asio::steady_timer timer{co_await asio::this_coro::executor};
     while (offset < size) {
       timer.expires_after(3s);
       const auto next = co_await (parts.async_next(use_awaitable) || timer.async_wait(use_awaitable));
       if (std::holds_alternative<std::monostate>(next)) co_return;  // || adds the timer to the event's variant
       const auto* part = std::get_if<membership::message>(&next);
-      const std::string expected = header(offset, name);
+      const std::string expected = header(offset, name, version);
       if (part == nullptr || part->origin != owner || !part->payload.text().starts_with(expected)) continue;
       const std::string_view data = part->payload.text().substr(expected.size(), size - offset);
-      file << data << std::flush;
+      if (!(file << data << std::flush)) throw std::system_error{errno, std::generic_category(), partial};
       const std::uint64_t percent_before = offset * 100 / size;
       offset += data.size();
       if (offset * 100 / size != percent_before) std::cout << name << ": " << offset * 100 / size << " %" << std::endl;
@@ -126,12 +140,12 @@ struct peer {
     for (asio::steady_timer timer{co_await asio::this_coro::executor};; co_await timer.async_wait(use_awaitable)) {
       for (const membership::member_map& map : node.shared_state().maps()) {
         if (map.owner == node.id() || map.state != membership::member_state::alive) continue;
-        for (const auto& [key, size] : map.entries("file/")) {
+        for (const auto& [key, version] : map.entries("file/")) {
           const std::string name = key.substr(key.find('/') + 1);
-          if (!is_plain_name(name)) {
+          if (!is_plain_name(name) || !is_plain_name(version.text()) || name.size() + version.size() > 250) {
             if (refused.insert(name).second) std::cerr << "refused the file name " << std::quoted(name) << '\n';
           } else if (!fs::exists(fs::symlink_status(directory / name))) {
-            co_await fetch(map.owner, name, number_in(size.text()));
+            co_await fetch(map.owner, name, std::string{version.text()});
           }
         }
       }
@@ -155,7 +169,7 @@ int main(int count, char** words) try {
   asio::io_context files;        // a slow disk blocks this thread
   asio::thread_pool network{1};  // but not the node
   artillery::node node{network.get_executor(), config};
-  peer self{node, words[1], count > 4 ? number_in(words[4]) : 0};
+  peer self{node, words[1], count > 4 ? std::stoull(words[4]) : 0};
   const auto rethrow = [](const std::exception_ptr& error) {
     if (error) std::rethrow_exception(error);
   };

@@ -73,6 +73,13 @@ def main(example, artillery, mebibytes=96, rate=24):
         print(f"{mebibytes} MiB, SHA-256 {checksum(target / 'large')};",
               f"peak memory in MiB: reader {max(peaks[:2]) >> 20}, owner {peaks[2] >> 20}")
         check(max(peaks) < 100 << 20, "a peer has used 100 MiB or more")
+
+        (source / "large").unlink()
+        reader.stop()
+        (target / "large").unlink()
+        reader.launch()
+        owner.wait_until("the deleted file is withdrawn", lambda: "large: no longer offered" in owner.output())
+        check(not (target / "large").exists(), "a deleted file has arrived")
         owner.stop()
         reader.stop()
 
