@@ -219,6 +219,7 @@ struct driver_base::state final : stream_hub::observer {
   std::uint32_t started_at_depth = fork_depth();  // also installs the handlers before a node has threads
   phase current_phase = phase::idle;
   bool in_core = false;
+  bool defers_log = false;  // in a destructor: if the executor has stopped, the sink may refer to destroyed objects
   bool is_holding_streams = false;
   std::optional<time_point> held_step_at;    // of the last step while the streams were held; it has not set the timer
   std::shared_ptr<driver_base> batch_keeps;  // set while the frames of a read are handled
@@ -299,7 +300,11 @@ detail::completion<void(std::error_code)> driver_base::defer_end_of_run() {
 }
 
 void driver_base::shut_down() noexcept {
-  submit_now(shared_from_this(), [](driver_base& self) { self.release(asio::error::operation_aborted); });
+  submit_now(shared_from_this(), [](driver_base& self) {
+    self.state_->defers_log = true;
+    self.release(asio::error::operation_aborted);
+    self.state_->defers_log = false;
+  });
   stop_soon();
 }
 
@@ -491,7 +496,12 @@ void driver_base::visit_metrics(const metric_sink& visit) const {
 
 void driver_base::log(log_level level, std::string_view message) const noexcept {
   try {
-    if (state_->options.log) state_->options.log(level, state_->options.component, message);
+    if (!state_->options.log) return;
+    if (executor().running_in_this_thread() && state_->defers_log)
+      asio::post(executor(),
+                 [self = shared_from_this(), level, text = std::string{message}] { self->log(level, text); });
+    else
+      state_->options.log(level, state_->options.component, message);
   } catch (...) {  // NOLINT(bugprone-empty-catch): the sink's contract says that its exceptions are swallowed
   }
 }

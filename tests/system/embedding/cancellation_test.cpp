@@ -337,7 +337,8 @@ TEST_CASE("the work under a lock is cancelled when its node is destroyed", "[emb
   auto held = lock.async_hold(endless_leader(), use_future);
   awaited(alone->async_put("key", "value", use_future));
   alone.reset();
-  CHECK(awaited(std::move(held)).has_value());
+  const std::optional<lock_loss> loss = awaited(std::move(held));
+  CHECK(loss.has_value());
 }
 
 }  // namespace embedding_test

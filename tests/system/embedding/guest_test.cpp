@@ -13,6 +13,7 @@
 #include "artillery/chains/backup.hpp"
 #include "artillery/replication/memory_store.hpp"
 #include "artillery/replication/replicated_log.hpp"
+#include "net/event_loop.hpp"
 #include "net/file/locked_directory.hpp"
 #include "support/scratch_directory.hpp"
 #include "system/embedding/host_program.hpp"
@@ -181,6 +182,28 @@ TEST_CASE("the destructor of a node waits for its handler that runs on another t
     awaited(in_handler.get_future());
   }
   CHECK(has_returned);
+}
+
+TEST_CASE("the destructor of a node logs only through the executor", "[embedding]") {
+  const support::scratch_directory scratch;
+  std::string logged;
+  host_program host;
+  node_config settings = host.config(0);
+  node other{host.context.get_executor(), settings};
+  settings.directory = scratch.file("node");
+  settings.log = [&](log_level, std::string_view, std::string_view text) { logged += text; };
+  std::optional<node> former{std::in_place, host.context.get_executor(), settings};
+  host.stop();
+  former->async_run(asio::detached);
+  other.async_run(asio::detached);
+  REQUIRE(net::runs_until(host.context, [&] { return former->members().size() == 2; }));
+  // The new member is not in the file yet, and cannot be written.
+  std::filesystem::rename(settings.directory, scratch.file("moved"));
+  logged.clear();
+  former.reset();
+  CHECK(logged.empty());
+  host.context.poll();
+  CHECK_THAT(logged, Catch::Contains(settings.directory));
 }
 
 TEST_CASE("the library's threads block signals", "[embedding]") {
