@@ -31,10 +31,11 @@ struct load {
   const char* name;
   std::size_t size;
   int in_flight;
-  double ratio_min;  ///< to ZeroMQ; 0: no target
+  double ratio_min;  ///< to ZeroMQ
 };
 constexpr std::array loads{load{"1 MiB, 8 in flight", std::size_t{1} << 20U, 8, 1.2},
-                           load{"100 bytes, 1 in flight", 100, 1, 1.9}, load{"100 bytes, 128 in flight", 100, 128, 0}};
+                           load{"100 bytes, 1 in flight", 100, 1, 1.9},
+                           load{"100 bytes, 128 in flight", 100, 128, 0.3}};
 
 double per_second(std::size_t messages, steady::time_point start) {
   return static_cast<double>(messages) / std::chrono::duration<double>(steady::now() - start).count();
@@ -189,7 +190,7 @@ void measure_all(results::run& run, duration length, std::size_t rounds) {
     results::row ours = peer;
     peer.system = each.in_flight == 1 ? "ZeroMQ REQ/REP" : "ZeroMQ PUSH/PULL";
     peer.version = std::to_string(version[0]) + '.' + std::to_string(version[1]) + '.' + std::to_string(version[2]);
-    if (each.ratio_min > 0) ours.targets = {{.at_least = each.ratio_min, .of = peer.system}};
+    ours.targets = {{.at_least = each.ratio_min, .of = peer.system}};
     for (std::size_t i = 0; i < rounds; ++i) {
       peer.value = zeromq_round(each, length);
       ours.value = our_round(each, length);
