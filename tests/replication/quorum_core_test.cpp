@@ -233,6 +233,31 @@ TEST_CASE("a forced chain begins at the time of its node, or above the known epo
   all.step(2, first);
 }
 
+TEST_CASE("a voter with a vote of the lost chain does not take a forced chain with the same voters for its own",
+          "[replication][register][force]") {
+  served_quorum all;
+  const voter_state lost_vote = all.at(0).disk;
+  all.stop_all_but(2);
+  all.core(2).force(9, all.known, small_quorum::replica(2).id, small_quorum::place(2), noon, all.now, all.at(2));
+  const std::vector<member> alone = all.end_of_force(2).begun.first.voters;
+  std::vector<member> three;
+  for (const std::size_t each : {0U, 1U}) {
+    all.lose_disk(each);
+    all.start(each);
+    three.push_back({{small_quorum::node(each), 0}, small_quorum::place(each)});
+  }
+  three.push_back(alone.at(0));
+  all.core(2).change_voter(1, voter_hand_over{alone, three}, all.now, all.at(2));
+  REQUIRE_FALSE(all.wait<voter_change_ended>(2).error);
+
+  all.stop(0);
+  all.at(0).disk = lost_vote;
+  all.start(0);
+  all.core(0).ask({}, authority_read{5}, all.now, all.at(0));
+  all.pass(std::chrono::seconds{4});
+  CHECK(all.core(0).status().genesis == 0);
+}
+
 TEST_CASE("a force waits for a vote that is being written, unless the disk hangs", "[replication][register][force]") {
   const bool hangs = GENERATE(false, true);
   served_quorum all;

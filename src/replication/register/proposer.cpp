@@ -554,7 +554,9 @@ void proposer::met(std::size_t voter, const register_reply& answer, time_point n
   if (voters_.term() != 0) return met_in_term(voter, answer, now, out);
   if (answer.what == register_question::accept) round_.census.on_use(voter, answer);
   if (answer.what == register_question::identify && answer.verdict == voter_verdict::yes) {
-    const bool has_other_voters = answer.genesis != 0 && !voters_.are_those(answer.value.voters);
+    // A forced chain can have the same voters as the lost one, but only in a later term.
+    const bool has_other_voters = (answer.genesis != 0 && !voters_.are_those(answer.value.voters)) ||
+                                  (answer.term != 0 && is_of_other_chain(answer));
     if (has_other_voters)
       monitor_.alarm(voter_alarm::kind::voters_disagree, voter, answer.voter, answer.genesis, voters_, out);
     if (has_other_voters && !founding_.is_under_way()) return;
@@ -651,7 +653,7 @@ bool proposer::learns_of_term(const register_reply& answer, time_point now, effe
     begin_term(answer.value, now, out);
     return true;
   }
-  if (own_genesis_ != 0 && answer.genesis != own_genesis_) return false;
+  if (is_of_other_chain(answer)) return false;
   const bool is_asked = round_.what == phase::identify && answer.number == round_.number;
   if (!is_asked && !(survey_ && survey_->is_answer(answer))) return false;
   use(voters_.next(answer.value));

@@ -186,6 +186,9 @@ private:
   void ask_all_to_take(view first, bool asks_first_voter, time_point now, network_effects& out);
   void taken(std::size_t voter, const register_reply& answer, time_point now, effects<register_event>& out);
   void end_founding(std::optional<founding> result, effects<register_event>& out);
+  [[nodiscard]] bool is_of_other_chain(const register_reply& answer) const noexcept {
+    return own_genesis_ != 0 && answer.genesis != own_genesis_;
+  }
   [[nodiscard]] register_request first_view_request(std::uint64_t of_genesis);
 
   // Changes of the voters
