@@ -56,7 +56,7 @@ const char* describe(errc code) noexcept {
     case errc::too_large: return "the data is larger than its limit";
     case errc::would_overflow: return "a bounded queue is full: let earlier calls complete, and try again";
     case errc::timed_out: return "the deadline passed before an answer came";
-    case errc::not_running: return "not running: it has stopped, or has not started yet";
+    case errc::not_running: return "not running: it has stopped, or has not started yet. Its status or log says why";
     case errc::already_running: return "the operation is under way already";
     case errc::invariant_broken:
       return "an invariant of the protocol is broken; the object has stopped (this is a bug)";

@@ -108,7 +108,8 @@ public:
   /// Does not call `close`.
   virtual ~disk_state_machine();
 
-  /// Opens the database, or creates an empty one. Do not change an existing one: the log may still refuse it.
+  /// Opens the database, or creates an empty one. Change no rows of an existing one: the log may still refuse it. The
+  /// engine may rewrite its files, as in its own recovery.
   [[nodiscard]] virtual opened open() = 0;
   /// Closes the database, and discards unfinished work. Also called after an `open` that has thrown.
   virtual void close() = 0;

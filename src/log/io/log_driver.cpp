@@ -331,8 +331,12 @@ void log_driver::refuse_calls(std::error_code why) {
   for (machines::log_call& each : std::exchange(taken_calls_, {})) each.fail(why);  // of a step that has thrown
   calls_.take(taken_calls_);
   for (machines::log_call& each : std::exchange(taken_calls_, {})) {
-    auto* const wait = std::get_if<machines::status_call>(&each.what);
-    wait == nullptr ? each.fail(why) : status_waits_.add(each.number, std::move(*wait));
+    if (auto* const wait = std::get_if<machines::status_call>(&each.what))
+      status_waits_.add(each.number, std::move(*wait));
+    else if (auto* const submit = std::get_if<machines::submit_call>(&each.what))
+      submit->done(why, {.problem = status().problem});
+    else
+      each.fail(why);
   }
   if (!status_waits_.empty()) status_waits_.end(is_detached_ ? asio::error::operation_aborted : why, status());
 }
