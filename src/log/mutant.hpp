@@ -68,6 +68,7 @@ enum class log_mutation : std::uint8_t {
   fault_takes_snapshot,    ///< L10: a machine that may recover asks for a snapshot at once
   transfer_stops_retries,  ///< L10: a machine is not retried while a snapshot arrives
   backup_deposes_leader,   ///< L11: the snapshot of a backup counts as a blocked leader
+  replaces_unchecked,      ///< L7: a snapshot replaces a database whose marker the chain has not checked
   setting_adopts_any,      ///< L12: `log_config::adopt` also takes an empty database, or one with a marker
 };
 

@@ -142,6 +142,36 @@ std::string backup_at_leader() {
   return scene.answer(scene.users.submit_with(scene.at(0), {.term = term})).error ? "the leader is deposed" : "";
 }
 
+/// Node 2 falls behind, and ends while it loads a snapshot. `meanwhile` may change its database.
+void interrupt_load(log_scene& scene, const std::function<void(sim::hashed_state&)>& meanwhile) {
+  scene.write(0, 5);
+  scene.converge();
+  sim::hashed_state database = scene.disk(2).written;
+  scene.cluster.kill(scene.at(2), false);
+  scene.write_past_trim(0);
+  scene.cluster.start(scene.at(2));
+  scene.await([&] { return scene.log(2).workers().is_loading(); });
+  meanwhile(database);
+  scene.restart(2, [&] { scene.disk(2).written = scene.disk(2).synced = database; });
+}
+
+void set_to_load_atomically(sim::machine& each) {
+  each.log.loads_atomically = each.log.stores_history = true;
+}
+
+std::string database_swapped_during_load() {
+  log_scene scene{log_kind::on_disk, set_to_load_atomically};
+  interrupt_load(scene, [](sim::hashed_state& database) {
+    using sim::logs::history_id;
+    database.history = history_id{history_id::from_text(database.history).log, sim::foreign_epoch, 1}.text();
+  });
+  scene.world.run_for(5s);
+  scene.expects_violations = scene.disk(2).written.index != 5;
+  if (scene.expects_violations) return scene.cluster.checks().violations().at(0);
+  CHECK_THAT(scene.status(2).problem, Catch::Contains("not those of this chain"));
+  return "";
+}
+
 void set_to_adopt(sim::machine& each) {
   each.log.config.adopt = each.log.reports_data = each.log.stores_history = true;
 }
@@ -160,6 +190,18 @@ std::string setting_at_empty_nodes() {
 }
 
 }  // namespace
+
+TEST_CASE("L7: an unfinished load does not replace a database of another history", "[log][mutants]") {
+  check_finds(log_mutation::replaces_unchecked, database_swapped_during_load, "another history");
+}
+
+TEST_CASE("L7: an unfinished load replaces the node's own database once the chain has checked it", "[log]") {
+  log_scene scene{log_kind::on_disk, set_to_load_atomically};
+  interrupt_load(scene, [](sim::hashed_state&) {});
+  scene.converge();
+  CHECK(scene.status(2).snapshots_loaded == 1);
+  CHECK(scene.status(2).snapshot_bytes_received == 0);
+}
 
 TEST_CASE("L8: a copy does not help its donor to outvote the right replica", "[log][mutants]") {
   check_finds(log_mutation::copy_is_witness, copy_serves_beside_right_replica, "outvoted by copies");

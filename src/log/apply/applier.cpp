@@ -83,11 +83,13 @@ void applier::begin_next(local_log& log, const digest_demand& demand, const log_
 void applier::load(const local_log& log, const log_step& step) {
   worked_before_load_ = takes_calls();
   phase_ = phase::loading;
+  is_load_deferred_ = false;
   is_state_known_ = true;
   ready_.clear();
   run({.what = machine_job::kind::load_snapshot,
        .at = log.stored().snapshot.value().at,
-       .verified_stamp = log.stored().verified_stamp},
+       .verified_stamp = log.stored().verified_stamp,
+       .checked = history_ && !unchecked_position() ? history_->position_at(applied_) : position{}},
       step);
 }
 
@@ -135,7 +137,8 @@ bool applier::should_load(const local_log& log) const noexcept {
   const std::optional<snapshot_info> snapshot = log.usable_snapshot();
   if (!snapshot || has_wrong_state()) return false;
   if (phase_ == phase::starting) return log.stored().must_load && !mutant(log_mutation::forgets_partial_load);
-  if (!takes_calls()) return log.stored().must_load && snapshot->at.index >= std::max(applied_, failed_at_);
+  if (!takes_calls())
+    return log.stored().must_load && (is_load_deferred_ || snapshot->at.index >= std::max(applied_, failed_at_));
   return snapshot->at.index > applied_ && (!synced_ || applied_ + 1 < log.stored().first || log.stored().must_load);
 }
 
@@ -284,6 +287,7 @@ void applier::end_call(const machine_result& result, local_log& log, const log_s
   if (works() && result.last_applied != applied_)
     return fail({.problem = "last_applied returns " + std::to_string(result.last_applied)}, log, step.now);
   if (result.of == machine_job::kind::load_snapshot) note_load(result.last_applied, log, step);
+  is_load_deferred_ = phase_ == phase::loading && result.has_recovered;
   note_state(result);
 }
 
@@ -302,7 +306,7 @@ void applier::note_state(const machine_result& result) {
   history_ = result.history;
   linked_bytes_ = result.linked_bytes;
   is_state_known_ = true;
-  phase_ = phase::working;
+  phase_ = is_load_deferred_ ? phase::lacking : phase::working;
   applied_ = result.last_applied;
   synced_ = result.is_durable ? std::optional{applied_} : std::nullopt;
 }

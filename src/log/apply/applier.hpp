@@ -118,6 +118,7 @@ private:
   std::size_t given_ = 0;                     // entries in that call
   bool is_writing_ = false;
   bool worked_before_load_ = false;
+  bool is_load_deferred_ = false;  // until the chain has checked the database that it replaces
   bool is_state_known_ = false;
   bool may_be_foreign_ = false;
   bool refuses_snapshots_ = false;

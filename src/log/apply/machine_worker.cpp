@@ -193,6 +193,12 @@ void admit_restored_snapshot(state_machine& machine, files& folder) {
                         folder.path_of(snapshot_names::restored)};
 }
 
+/// L7: whether only the chain can tell that a database is of the snapshot's history. An epoch belongs to one history.
+bool needs_check(const position& held, const position& checked, const position& snapshot) noexcept {
+  const bool has_same_epoch = held.log == snapshot.log && held.epoch == snapshot.epoch && held.epoch != 0;
+  return held.log != 0 && held != checked && !has_same_epoch && !mutant(log_mutation::replaces_unchecked);
+}
+
 }  // namespace
 
 machine_result machine_worker::run(const machine_job& job, const std::function<void()>& resume_applying,
@@ -288,7 +294,12 @@ void machine_worker::load_snapshot(const machine_job& job, machine_result& resul
     access.supervise(
         [&] { snapshot_source{folder_, *stored}.verify(job.verified_stamp, [&] { in.report_progress(); }); });
   if (has_file(folder_, snapshot_names::restored)) admit_restored_snapshot(machine_, folder_);
-  if (guard_ != nullptr) guard_->admit_snapshot(at);
+  if (guard_ != nullptr && needs_check(guard_->position_to_replace(), job.checked, at)) {
+    sync(result);
+    result.of = machine_job::kind::recover;
+    result.has_recovered = true;
+    return;
+  }
   try {
     access.supervise([&] {
       call_machine("load_snapshot", [&] { machine_.load_snapshot(at.index, in); });

@@ -33,9 +33,10 @@ auto call_machine(const char* function, const Call& call) {
 /// What the log can ask a `disk_state_machine` beyond the functions of `state_machine`.
 class database_guard {
 public:
-  /// Throws unless a snapshot of this log may replace the database.
-  virtual void admit_snapshot(const position& at) = 0;
-  /// Whether `admit_snapshot` would throw, since the database does not open.
+  /// Returns the position in the database's marker; all 0 if there is none to check. Throws if no snapshot may replace
+  /// the database. A load is atomic, so a marker is never the remains of one.
+  [[nodiscard]] virtual position position_to_replace() = 0;
+  /// Whether `position_to_replace` would throw, since the database does not open.
   [[nodiscard]] virtual bool refuses_snapshots() const noexcept = 0;
   /// Whether an error has left the database closed.
   [[nodiscard]] virtual bool needs_recovery() const noexcept = 0;

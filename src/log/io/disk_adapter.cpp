@@ -33,14 +33,6 @@ std::optional<marker_fields> parse_marker(std::string_view text) {
   return make_marker(found.index, found.history) == text ? std::optional{found} : std::nullopt;
 }
 
-/// A restore or a force keeps the id of the log. But within one history, a later entry never has an earlier epoch.
-bool are_of_two_histories(const position& one, const position& other) noexcept {
-  if (one.log == 0) return false;
-  if (one.log != other.log) return true;
-  if (one.epoch == 0 || other.epoch == 0 || one.epoch == other.epoch) return false;
-  return one.epoch < other.epoch ? one.index >= other.index : one.index <= other.index;
-}
-
 [[noreturn]] void throw_refusal(const log_ending& refusal) {
   throw job_failure{refusal.error, refusal.problem};
 }
@@ -312,18 +304,16 @@ bool disk_adapter::refuses_snapshots() const noexcept try {
   return true;
 }
 
-/// A load is atomic. So data without a marker is never the remains of one.
-void disk_adapter::admit_snapshot(const position& at) {
+position disk_adapter::position_to_replace() {
   try {
     if (!is_sound_) reopen();
   } catch (const job_failure& failed) {
     if (failed.code() == errc::foreign_data || refuses_snapshots()) throw;
     is_known_ = true;
-    return;
+    return {};
   }
   if (index_ == 0 && has_data_) throw_refusal(unreplicated_data());
-  if (index_ != 0 && are_of_two_histories(history_id::from_text(history_).position_at(index_), at))
-    throw_refusal(other_history(index_));
+  return index_ == 0 ? position{} : history_id::from_text(history_).position_at(index_);
 }
 
 void disk_adapter::load_snapshot(std::uint64_t index, snapshot_reader& in) {

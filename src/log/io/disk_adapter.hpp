@@ -37,7 +37,7 @@ public:
   bool recover_after_exception() override;
   std::optional<bool> has_unreplicated_data() override;
 
-  void admit_snapshot(const position& at) override;
+  [[nodiscard]] position position_to_replace() override;
   [[nodiscard]] bool refuses_snapshots() const noexcept override;
   [[nodiscard]] bool needs_recovery() const noexcept override { return !is_sound_; }
 

@@ -95,23 +95,14 @@ TEST_CASE("a database from elsewhere is refused with its cause, and stays untouc
     CHECK_THAT(problem, Catch::Contains(cause));
     CHECK_THAT(problem, Catch::Contains("away"));
     CHECK_THROWS_AS(wrong.engine.rows(), std::system_error);
+    std::optional<std::string> told;
+    wrong.log.async_submit("b", [&](std::error_code, const submit_result& result) { told = result.problem; });
+    REQUIRE(of.all.until([&] { return told.has_value(); }));
+    CHECK(told == problem);
   }
   CHECK((files_in(path) == before));
   fs::remove_all(path);
   CHECK(running_engine{of, host, path}.read() == "a");
-}
-
-TEST_CASE("no snapshot replaces a database whose marker cannot be of its history") {
-  const support::scratch_directory folder;
-  replace_file(folder.file("db/rows.table"), make_marker(50, "1-3-7-40-6") + "\nof log 3 and epoch 7");
-  file_engine engine{folder.file("db")};
-  machines::disk_adapter& adapter = machines::disk_adapter::of(engine);
-  const auto refused = Catch::Contains("not those of this chain");
-  CHECK_NOTHROW(adapter.admit_snapshot({.log = 3, .epoch = 8, .index = 51}));
-  CHECK_NOTHROW(adapter.admit_snapshot({.log = 3, .epoch = 7, .index = 45}));
-  CHECK_NOTHROW(adapter.admit_snapshot({.log = 3, .epoch = 6, .index = 30}));
-  CHECK_THROWS_WITH(adapter.admit_snapshot({.log = 3, .epoch = 8, .index = 50}), refused);
-  CHECK_THROWS_WITH(adapter.admit_snapshot({.log = 3, .epoch = 6, .index = 60}), refused);
 }
 
 TEST_CASE("a database that has never opened is not replaced, and continues when it opens") {
@@ -146,7 +137,7 @@ TEST_CASE("the last database that has worked stays until a snapshot has opened")
   REQUIRE(adapter.last_applied() == 1);
   engine.fails_to_open = true;
   for (int attempt = 0; attempt < 3; ++attempt) {
-    adapter.admit_snapshot({1, 1, 2});
+    CHECK(adapter.position_to_replace().log == 0);
     CHECK_THROWS(adapter.load_snapshot(2, snapshot));
     CHECK(text_of(replaced + "/rows.table").ends_with("old"));
   }

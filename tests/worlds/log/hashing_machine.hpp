@@ -9,13 +9,14 @@
 #include <vector>
 
 #include "artillery/replication/state_machine.hpp"
+#include "log/apply/machine_worker.hpp"
 #include "worlds/log/state_folder.hpp"
 #include "worlds/nodes/machine.hpp"
 
 namespace artillery::sim {
 
 /// The state machine of a simulated node. The result of an entry is the hash of the state after it.
-class hashing_machine final : public replication::state_machine {
+class hashing_machine final : public replication::state_machine, public replication::machines::database_guard {
 public:
   explicit hashing_machine(machine& on) : on_{on}, state_{on.directory.entries.written} {
     if (on.log.adopts && on.log.kind == log_kind::in_memory) state_ = on.log.imported;
@@ -26,6 +27,7 @@ public:
   [[nodiscard]] const hashed_state& state() const noexcept { return state_; }
   /// Leaves what an interrupted `load_snapshot` may leave: the index without the data.
   void load_half(std::uint64_t index) {
+    if (guard() != nullptr) return;
     store({index, 0});
     on_.directory.entries.synced = on_.directory.entries.written;
   }
@@ -91,6 +93,15 @@ public:
   }
   [[nodiscard]] std::uint64_t recoveries() const noexcept { return recoveries_; }
 
+  /// Returns null unless its loads are atomic.
+  [[nodiscard]] database_guard* guard() noexcept { return is_guarded_ ? this : nullptr; }
+  replication::machines::position position_to_replace() override {
+    if (state_.index == 0) return {};
+    return replication::machines::history_id::from_text(state_.history).position_at(state_.index);
+  }
+  [[nodiscard]] bool refuses_snapshots() const noexcept override { return false; }
+  [[nodiscard]] bool needs_recovery() const noexcept override { return false; }
+
 private:
   void throw_if_ill() const {
     if (on_.ailments.lacks_space) throw std::system_error{std::make_error_code(std::errc::no_space_on_device)};
@@ -102,6 +113,8 @@ private:
   }
 
   machine& on_;
+  const bool is_guarded_ = on_.log.loads_atomically && on_.log.stores_history && on_.log.kind == log_kind::on_disk &&
+                           !on_.directory.entries.is_irreplaceable;
   hashed_state state_;
   hashed_state sound_;  // before the entry that has failed
   std::uint64_t recoveries_ = 0;

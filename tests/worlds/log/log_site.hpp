@@ -75,7 +75,8 @@ struct log_settings {
   std::uint64_t digest_version = 0;
   bool uses_folder = false;  ///< in its snapshots
   bool stores_history = false;
-  bool reports_data = false;  ///< it implements `has_unreplicated_data`
+  bool loads_atomically = false;  ///< like a `disk_state_machine`; only with `stores_history`
+  bool reports_data = false;      ///< it implements `has_unreplicated_data`
   recovery_kind recovery = recovery_kind::none;
 };
 

@@ -18,7 +18,7 @@ log_workers::log_workers(const world& where, simulated_modules& modules, machine
       deliver_{std::move(deliver)},
       state_machine_{on},
       disk_{on.directory.entries.files, on.log.config},
-      calls_{state_machine_, on.directory.entries.files} {}
+      calls_{state_machine_, on.directory.entries.files, state_machine_.guard()} {}
 
 time_point log_workers::after(duration least, duration more_max) {
   const std::uint64_t more = random_.below(static_cast<std::uint64_t>(more_max.count()));
@@ -57,7 +57,7 @@ logs::disk_result log_workers::perform(const logs::disk_job& job) {
 
 void log_workers::run(logs::machine_job job) {
   digests_.on_job(job.what);
-  if (job.what == logs::machine_job::kind::load_snapshot) loading_ = job.at.index;
+  if (job.what == logs::machine_job::kind::load_snapshot) loading_ = job;
   if (loading_ && on_.directory.entries.is_irreplaceable) checks_.fail(on_, "overwrites a database from elsewhere");
   if (!loading_ && job.what != logs::machine_job::kind::sync) checks_.on_use(on_);
   const duration for_entries = on_.ailments.entry_takes * static_cast<duration::rep>(job.entries.size());
@@ -67,11 +67,17 @@ void log_workers::run(logs::machine_job job) {
 
 void log_workers::perform(const logs::machine_job& job) {
   if (on_.ailments.hangs) return modules_.schedule(world_.now() + 100ms, [this, job] { perform(job); });
+  const bool is_foreign =
+      loading_ && state_machine_.guard() != nullptr && state_machine_.position_to_replace().epoch == foreign_epoch;
   const logs::machine_result result = calls_.run(
       job, [&] { deliver_([&](logs::log_core& core, const logs::log_context&) { core.resume_applying(job.what); }); });
-  if (job.what == logs::machine_job::kind::load_snapshot && !result.error) on_.directory.entries.is_outvoted = false;
+  const bool is_done = result.of == job.what && !result.error;
+  if (job.what == logs::machine_job::kind::load_snapshot && is_done) {
+    on_.directory.entries.is_outvoted = false;
+    if (is_foreign) checks_.fail(on_, "overwrites a database of another history");
+  }
   loading_.reset();
-  if (!result.error && (job.at.index != 0 || !job.entries.empty())) checks_.on_state(on_, state());
+  if (is_done && (job.at.index != 0 || !job.entries.empty())) checks_.on_state(on_, state());
   if (job.what == logs::machine_job::kind::digest) return digests_.finish(result);
   const log_input finish = [result](logs::log_core& core, const logs::log_context& at) { core.finished(result, at); };
   if (job.what != logs::machine_job::kind::write_snapshot) return deliver_(finish);
@@ -85,7 +91,8 @@ void log_workers::perform(const logs::machine_job& job) {
 
 void log_workers::end(bool loses_power) {
   log_directory& kept = on_.directory.entries;
-  if (loading_) state_machine_.load_half(*loading_);
+  if (loading_) state_machine_.load_half(loading_->at.index);
+  if (loading_ && state_machine_.guard() != nullptr && random_.chance(1, 2)) static_cast<void>(calls_.run(*loading_));
   kept.files.crash_after(random_.below(12));
   if (!disk_jobs_.empty()) static_cast<void>(disk_.run(disk_jobs_.front().second));
   if (!loses_power) return kept.files.restart();

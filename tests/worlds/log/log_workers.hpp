@@ -50,7 +50,7 @@ private:
   logs::disk_worker disk_;
   logs::machine_worker calls_;
   std::deque<std::pair<logs::ticket, logs::disk_job>> disk_jobs_;
-  std::optional<std::uint64_t> loading_;  // index of the snapshot
+  std::optional<logs::machine_job> loading_;
 };
 
 }  // namespace artillery::sim

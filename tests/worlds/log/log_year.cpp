@@ -48,6 +48,9 @@ void log_year::begin() {
   }
   detail::random of_recovery{world_.seed_for("recovery")};
   for (machine* each : machines_) each->log.recovery = static_cast<recovery_kind>(of_recovery.below(3));
+  if (of_loads_.chance(1, 2)) {
+    for (machine* each : machines_) each->log.loads_atomically = true;
+  }
   leaders_.begin(machines_);
   next_burst();
   if (of_waits_.chance(1, 2)) next_wait();
@@ -179,19 +182,20 @@ void log_year::upgrade(machine& at) {
   cluster_.start(at);
 }
 
-void log_year::swap_database(machine& at) {
+bool log_year::swap_database(machine& at) {
   log_directory& kept = at.directory.entries;
-  if (at.process == nullptr || kept.written.index == 0 || kept.written.history.empty()) return;
+  if (at.process == nullptr || kept.written.index == 0 || kept.written.history.empty()) return false;
   // A backup of this directory may be restored at any node.
   if (!std::ranges::all_of(machines_, [](const machine* each) {
         return each->log.stores_history || each->log.kind != log_kind::on_disk;
       }))
-    return;
+    return false;
   const logs::history_id other{logs::history_id::from_text(kept.written.history).log, foreign_epoch, 1};
   cluster_.kill(at, false);
   cluster_.note("databases_swapped", at);
   kept.written = kept.synced = {kept.written.index, random_.next(), 0, other.text()};
   cluster_.start(at);
+  return true;
 }
 
 void log_year::interrupt_loads() {
@@ -201,6 +205,7 @@ void log_year::interrupt_loads() {
     if (each->log.kind != log_kind::on_disk || log_at(*each) == nullptr || !log_at(*each)->workers().is_loading())
       continue;
     cluster_.note("loads_interrupted", *each);
+    if (each->log.loads_atomically && has_damage_ && of_loads_.chance(1, 3) && swap_database(*each)) continue;
     cluster_.kill(*each, random_.chance(1, 2));
     within(1s, [this, each] { cluster_.start(*each); });
   }

@@ -38,7 +38,8 @@ private:
   void next_fault();
   void damage(machine& at);
   void upgrade(machine& at);
-  void swap_database(machine& at);
+  /// Returns whether it did.
+  bool swap_database(machine& at);
   void interrupt_loads();
   [[nodiscard]] bool converges();
   [[nodiscard]] bool has_lost_all_copies() const;
@@ -54,6 +55,7 @@ private:
   detail::random random_;
   detail::random of_pipelines_;
   detail::random of_waits_{world_.seed_for("waits")};
+  detail::random of_loads_{world_.seed_for("loads")};
   log_users users_;
   log_leaders leaders_{world_, cluster_, users_};
   std::vector<machine*> machines_;  // with a log
