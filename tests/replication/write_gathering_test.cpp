@@ -33,12 +33,12 @@ struct gathering_head {
     open.count = open.weight = 0;
     REQUIRE_FALSE(rule.holds(open, sync_takes, now));
   }
-  /// One commit takes 1 ms, and the next ones take 40. Returns the time after them.
-  time_point see_late_commits() {
+  /// One commit takes 1 ms, and the next ones take longer. Returns the time after them.
+  time_point see_late_commits(duration takes = 40ms) {
     time_point now = begin;
     for (int i = 0; i < 20; ++i) {
       REQUIRE_FALSE(holds_after(1, now));
-      commit_all(now += i == 0 ? 1ms : 40ms);
+      commit_all(now += i == 0 ? 1ms : takes);
     }
     return now;
   }
@@ -137,9 +137,25 @@ TEST_CASE("after late commits, a small batch waits behind an uncommitted one", "
     CHECK(head.holds_after(61, now + 20ms));
     CHECK_FALSE(head.holds_after(1, now + 20ms));
   }
+  SECTION("also after that one is committed") {
+    --head.open.count;
+    CHECK(head.holds_after(0, now + 21ms));
+    CHECK(head.holds_after(0, now + 24ms));
+    CHECK_FALSE(head.holds_after(0, now + 25ms));
+  }
   SECTION("until it is large") {
     CHECK_FALSE(head.holds_after(1, now + 20ms, 100'000));
   }
+}
+
+TEST_CASE("with many open writes, a small batch waits five times as long as commits are late", "[replication]") {
+  gathering_head head;
+  const time_point now = head.see_late_commits(3ms);
+  const std::size_t ahead = GENERATE(10U, 60U);
+  REQUIRE_FALSE(head.holds_after(ahead, now));
+  REQUIRE(head.holds_after(1, now));
+  CHECK(std::chrono::round<std::chrono::milliseconds>(head.rule.next_deadline().value() - now) ==
+        (ahead == 10 ? 2ms : 10ms));
 }
 
 TEST_CASE("batches grow while the disks are busy", "[replication][budgets]") {

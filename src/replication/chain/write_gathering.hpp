@@ -14,8 +14,8 @@ namespace artillery::replication {
 /// - **Clients that wait for their last write** will write again in a moment. If their writes fell into several
 ///   batches, each would wait until the disks have synced another batch first.
 /// - **Commits take longer than they need to**, as when many chains share a disk and a processor. A small batch behind
-///   an uncommitted one would then only wait in a queue, and lengthen it. So it waits here, for as long as recent
-///   commits were late. A long link makes all commits slow, but none late, and keeps its pipelining.
+///   an uncommitted one would then only wait in a queue, and lengthen it. So it waits here, for at least as long as
+///   recent commits were late. A long link makes all commits slow, but none late, and keeps its pipelining.
 ///
 /// A lone write waits for neither reason.
 class write_gathering {
@@ -39,8 +39,8 @@ public:
 private:
   /// The batch that is being collected.
   struct batch {
-    time_point began_at;
     time_point writers_until;  // end of the wait for the usual clients
+    time_point queue_until;    // end of the wait of a small batch that began behind another one
     bool is_behind = false;    // an earlier batch is not committed
   };
   struct timed_batch {
@@ -48,6 +48,7 @@ private:
     time_point passed_at;
   };
 
+  [[nodiscard]] duration queue_wait() const noexcept;
   void time_commit(const open_records& open, time_point now) noexcept;
 
   std::uint64_t passed_seq_ = 0;
