@@ -39,6 +39,16 @@ TEST_CASE("large values are queued for writing without a copy", "[net][write_que
   CHECK(gathered[1].data() == value.data());
 }
 
+TEST_CASE("values of medium size are copied only while the queue is short", "[net][write_queue]") {
+  write_queue queue;
+  const bytes value{filler(1000, 1)};
+  queue.push(as_bytes("header"), std::vector{value});
+  CHECK(queue.only_piece().size() == 1010);
+  for (int i = 0; i < 20; ++i) queue.push(as_bytes("header"), std::vector{value});
+  pieces gathered;
+  CHECK(gathered.at(queue.gather(gathered) - 1).data() == value.data());
+}
+
 TEST_CASE("a single write is limited in number of buffers and in bytes", "[net][write_queue]") {
   write_queue queue;
   const bytes value{filler(300, 1)};

@@ -20,8 +20,9 @@ void write_queue::push(bytes_view header, std::span<const bytes> body) {
   for (std::size_t i = 0; i < prefix.size(); ++i) prefix[i] = static_cast<std::byte>((length >> (8 * i)) & 0xffU);
   copy(prefix);
   copy(header);
+  const std::size_t copied_max = size_ + length <= batch_size ? medium_size_max : copied_size_max;
   for (const auto& part : body) {
-    if (part.size() <= copied_size_max) {
+    if (part.size() <= copied_max) {
       copy(part.view());
     } else {
       end_piece();

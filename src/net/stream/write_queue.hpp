@@ -12,12 +12,13 @@ namespace artillery::net {
 /// The frames that wait to be sent on one link. Pure: writes to no socket.
 ///
 /// Lengths, headers and small slices are copied one after another into batch buffers: a copy costs less than a further
-/// piece of a gathering write. Larger slices are shared.
+/// piece of a gathering write. So are medium slices while the queue is short. All others are shared.
 class write_queue {
 public:
   static constexpr std::size_t pieces_max = 64;  ///< pieces in one write (the limit of Asio's gathering writes)
   static constexpr std::size_t write_size_max = std::size_t{256} << 10U;
   static constexpr std::size_t copied_size_max = 256;
+  static constexpr std::size_t medium_size_max = 2048;
 
   /// Appends a frame made of these parts, preceded by its length.
   void push(bytes_view header, std::span<const bytes> body);
