@@ -44,23 +44,30 @@ bytes pack_entries(std::span<const bytes> entries) {
   constexpr std::size_t length_size_max = 5;
   std::size_t size_max = 0;
   for (const bytes& each : entries) size_max += length_size_max + each.size();
-  std::vector<std::byte> packed;
-  packed.reserve(size_max);
-  for (const bytes& each : entries) detail::writer{packed}.put_sized(each.view());
-  return bytes::copy(packed);
+  bytes_buffer packed{size_max};
+  std::byte* end = packed.data();
+  std::vector<std::byte> length;
+  for (const bytes& each : entries) {
+    length.clear();
+    detail::writer{length}.put_varint(each.size());
+    end = std::ranges::copy(each.view(), std::ranges::copy(length, end).out).out;
+  }
+  return packed.share(0, static_cast<std::size_t>(end - packed.data()));
 }
 
 std::optional<batch> make_batch(const position& previous, std::uint64_t epoch, const batch_origin& origin,
                                 bytes_view packed) {
   const std::uint64_t count = count_packed(packed);
   if (count == 0) return std::nullopt;
-  std::vector<std::byte> encoded;
-  encoded.reserve(batch_header_size + packed.size());
-  detail::writer out{encoded};
+  std::vector<std::byte> header;
+  header.reserve(batch_header_size);
+  detail::writer out{header};
   out.put(std::uint32_t{0}).put(previous.log).put(previous.epoch).put(previous.index).put(epoch);
-  out.put(origin.submitter).put(origin.number).put_raw(packed);
-  out.patch_u32(0, detail::crc32c(bytes_view{encoded}.subspan(batch_checksum_size)));
-  return batch{previous, {previous.log, epoch, previous.index + count}, origin, bytes::copy(encoded)};
+  out.put(origin.submitter).put(origin.number);
+  out.patch_u32(0, detail::crc32c(packed, detail::crc32c(bytes_view{header}.subspan(batch_checksum_size))));
+  bytes_buffer encoded{header.size() + packed.size()};
+  std::ranges::copy(packed, std::ranges::copy(header, encoded.data()).out);
+  return batch{previous, {previous.log, epoch, previous.index + count}, origin, encoded.share(0, encoded.capacity())};
 }
 
 std::optional<batch> decode_batch(bytes encoded) {
