@@ -193,10 +193,12 @@ void admit_restored_snapshot(state_machine& machine, files& folder) {
                         folder.path_of(snapshot_names::restored)};
 }
 
-/// L7: whether only the chain can tell that a database is of the snapshot's history. An epoch belongs to one history.
+/// L7: whether only the chain can tell that a database is of the snapshot's history. Later entries of the snapshot's
+/// epoch may have been lost by a restore.
 bool needs_check(const position& held, const position& checked, const position& snapshot) noexcept {
-  const bool has_same_epoch = held.log == snapshot.log && held.epoch == snapshot.epoch && held.epoch != 0;
-  return held.log != 0 && held != checked && !has_same_epoch && !mutant(log_mutation::replaces_unchecked);
+  const bool precedes =
+      held.log == snapshot.log && held.epoch == snapshot.epoch && held.epoch != 0 && held.index <= snapshot.index;
+  return held.log != 0 && held != checked && !precedes && !mutant(log_mutation::replaces_unchecked);
 }
 
 }  // namespace

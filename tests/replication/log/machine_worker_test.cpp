@@ -14,6 +14,15 @@ struct machine_node : sample_folder {
   machine_worker calls{machine, folder};
 };
 
+struct database_at final : database_guard {
+  explicit database_at(const position& at) : marker{at} {}
+  position position_to_replace() override { return marker; }
+  [[nodiscard]] bool refuses_snapshots() const noexcept override { return false; }
+  [[nodiscard]] bool needs_recovery() const noexcept override { return false; }
+
+  position marker;
+};
+
 void ignore_file_errors(const std::function<void()>& call) {
   try {
     call();
@@ -111,6 +120,25 @@ TEST_CASE("a load fails for damage, an exception or a wrong index", "[machines]"
     node.machine.on_load = [&](snapshot_reader&) { node.machine.applied = 2; };
     CHECK(node.calls.run(loading()).problem == "last_applied is 2 after load_snapshot: expected 9");
   }
+}
+
+TEST_CASE("a snapshot replaces only a database that it continues, or that the chain has checked", "[machines]") {
+  const auto loads = [](const position& marker, const position& checked = {}) {
+    machine_node node;
+    node.receive(9);
+    database_at database{marker};
+    const machine_result result = machine_worker{node.machine, node.folder, &database}.run(
+        {.what = machine_job::kind::load_snapshot, .checked = checked});
+    REQUIRE_FALSE(result.error);
+    return result.last_applied == 9;
+  };
+  CHECK(loads({}));
+  CHECK(loads(after(9)));
+  CHECK_FALSE(loads(after(10)));  // a restore may have lost that entry
+  CHECK(loads(after(10), after(10)));
+  CHECK_FALSE(loads({7, 2, 5}));
+  CHECK_FALSE(loads({7, 2, 5}, {7, 2, 4}));
+  CHECK_FALSE(loads({8, 3, 5}));
 }
 
 TEST_CASE("apply fails for any exception, and for a wrong number of results", "[machines]") {
