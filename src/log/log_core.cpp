@@ -130,8 +130,8 @@ void log_core::queried(ticket which, std::error_code error, const window_page& p
   check_kind(page.bounds);
   if (has_machine_without_files()) ending_ = unknown_state(applied());
   if (!page.has_position && !mutant(log_mutation::ignores_lost_position))
-    ending_ =
-        asked == applier_.unchecked_position() ? other_history(asked.index) : lost_position(asked, page.bounds.last);
+    ending_ = asked == applier_.unchecked_position() ? other_history(asked.index)
+                                                     : lost_position(asked, page.bounds.last, log_.end().index);
   if (applier_.applied() > 0 && applier_.applied() < page.bounds.adopted_at &&
       !mutant(log_mutation::replaces_older_database))
     ending_ = older_than_adoption(applied(), page.bounds.adopted_at);
@@ -693,6 +693,7 @@ log_status log_core::status() const {
   peers_.describe(now);
   leadership_.describe(now, peers_, chain_);
   now.is_follower = setup_.is_follower;
+  now.lacks_donor = repair_.is_stuck() && !peers_.can_any_apply();
   return now;
 }
 

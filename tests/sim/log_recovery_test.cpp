@@ -171,7 +171,7 @@ TEST_CASE("a short journal does not admit a machine with other entries than the 
   scene.write(0, 5);
   scene.disk(2).written = {10, 9};  // the chain's entry 10 is of a view that this node has never seen
   scene.cluster.start(scene.at(2));
-  scene.await_problem(2, "the chain was continued without the last of them");
+  scene.await_problem(2, "the chain was continued without the last of them, or the state machine's data is a copy");
   CHECK(scene.disk(2).written == sim::hashed_state{10, 9});
   scene.cluster.checks_of_log().forget_suspects();
 }

@@ -115,6 +115,8 @@ struct log_status {
   /// Whether its `state_machine` is on disk, but lacks `stored_history_id`, or has started at index 0 without
   /// `has_unreplicated_data`.
   bool lacks_checks = false;
+  /// Whether this node needs entries or a snapshot that no node offers, and no other node can apply entries either.
+  bool lacks_donor = false;
 };
 
 /// Returns the name of an enumerator.

@@ -26,11 +26,12 @@ std::string machine_has_entries(std::uint64_t index) {
 
 }  // namespace
 
-log_ending lost_position(const position& own, const position& last) {
+log_ending lost_position(const position& own, const position& last, std::uint64_t journal_end) {
   const std::string found = "this node has entries up to " + std::to_string(own.index) + ", but ";
   if (own.log != 0 && own.log != last.log) return refuse_foreign(found + "they are not from this chain's log");
   if (own.index > last.index) return refuse_foreign(found + "the chain's log ends at " + std::to_string(last.index));
-  return refuse_foreign(found + "the chain was continued without the last of them");
+  return refuse_foreign(found + "the chain was continued without the last of them" +
+                        (own.index > journal_end ? ", or the state machine's data is a copy from another node" : ""));
 }
 
 log_ending other_history(std::uint64_t index) {

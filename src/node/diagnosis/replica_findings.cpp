@@ -114,7 +114,10 @@ void examine_own_log(const examined_replica& own, const peer_lookup& peers, cons
         finding_code::state_machine_unchecked,
         "the state machine is on disk, but lacks stored_history_id or has_unreplicated_data, so the log may serve "
         "or replace a database from elsewhere");
-  if (still_fail(log->entries_failed_at, own.now))
+  if (log->lacks_donor)
+    found.add(finding_code::log_unavailable, "no running node has a complete copy of the replicated log",
+              "start a node that has one, or restore a backup");
+  else if (still_fail(log->entries_failed_at, own.now))
     found.add(finding_code::log_unavailable, "the entries of this node keep timing out",
               "see the findings of each replica: one may be unable to store or apply them");
   if (log->state != replication::machine_state::catching_up && !log->applies_late) return;

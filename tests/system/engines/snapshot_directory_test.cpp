@@ -136,7 +136,11 @@ TEST_CASE("a start without the disk of the snapshots deletes nothing on it") {
   fs::rename(of.folder("a/chain/machine/snapshot"), of.folder("a/chain/machine/snapshot.unloaded"));
   fs::rename(snapshots, of.folder("unmounted"));
   fs::create_directory(snapshots);
-  CHECK(running_engine{of, host, of.folder("db")}.reports("no node offers"));
+  {
+    running_engine without{of, host, of.folder("db")};
+    CHECK(without.reports("no node offers"));
+    CHECK(of.all.until([&] { return host.health().find(finding_code::log_unavailable) != nullptr; }));
+  }
   fs::rename(of.folder("unmounted"), snapshots);
   running_engine again{of, host, of.folder("db")};
   CHECK_FALSE(again.read().empty());
