@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <set>
 
 #include "artillery/error.hpp"
 #include "replication/interface/epochs.hpp"
@@ -97,16 +98,24 @@ void log_checks::on_outcome(const logs::batch_origin& of, const logs::append_out
 
 /// L1: a pipeline leaves no hole, also among entries that were cancelled or have an unknown outcome.
 void log_checks::check_pipelines() {
-  std::map<place, const logs::batch*> by_end;
+  // If the votes were put back, epochs repeat. Batches of two histories may then end at the same place.
+  std::multimap<place, const logs::batch*> by_end;
   for (const auto& [before, each] : batches_) by_end.emplace(place_of(each.batch.last), &each.batch);
+  const auto follows = [&](const place& from, const logs::batch_origin& named) {
+    for (std::set<place> open{from}; !open.empty();) {
+      const auto ending = values_at(by_end, open.extract(std::prev(open.end())).value());
+      if (ending.empty()) return true;  // the start of what is known
+      for (const logs::batch* earlier : ending) {
+        if (earlier->origin == named) return true;
+        if (earlier->origin.submitter != named.submitter) open.insert(place_of(earlier->previous));
+      }
+    }
+    return false;
+  };
   for (const auto& [before, each] : batches_) {
     const logs::batch_origin& origin = each.batch.origin;
     const auto named = predecessors_.find({origin.submitter, origin.number});
-    if (named == predecessors_.end()) continue;
-    auto earlier = by_end.find(before);
-    while (earlier != by_end.end() && earlier->second->origin.submitter != origin.submitter)
-      earlier = by_end.find(place_of(earlier->second->previous));
-    if (earlier != by_end.end() && earlier->second->origin.number != named->second)
+    if (named != predecessors_.end() && !follows(before, {origin.submitter, named->second}))
       of_nodes_.fail("entry " + std::to_string(each.batch.first()) + " was appended without its predecessor");
   }
 }
