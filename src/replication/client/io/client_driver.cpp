@@ -273,6 +273,7 @@ void client_driver::begin(call& asked, time_point now) {
 }
 
 void client_driver::cancel(request_id number) {
+  take_calls();  // the thread that announces the inbox may be late
   fail(number, asio::error::operation_aborted);
   step([this, number](time_point now) { core_.cancel(number, now, sink_); });
 }
