@@ -209,7 +209,7 @@ struct machine_job {
   history_id history{};
   std::optional<std::uint64_t> verified_stamp{};  ///< of `stored_state`: unchanged files are not read twice
   /// L7: a position of the machine that the chain has. If a `database_guard` names another one, `load_snapshot` loads
-  /// nothing, and has the result of a `recover`.
+  /// nothing. Its result is then that of a `recover` without a sync.
   position checked{};
 };
 

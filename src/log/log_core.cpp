@@ -425,6 +425,7 @@ void log_core::catch_up(const machine_report& own, const log_step& step) {
     // Only a state that is not in doubt may take the place of the journal.
     const bool is_compared = applier_.has_tried_digest() && digests_.demand().applies_to > applied();
     if (is_wrong() || applier_.is_retrying() || (applier_.works() && !is_compared)) return;
+    if (applied() >= next && applier_.uses_snapshot(log_)) return;  // that state is being replaced
     if (setup_.has_machine && setup_.has_directory && at->epoch == 0)
       step.out.report(log_level::warning, unchecked_state(at->index));
     return log_.change(disk::reset{*at});
@@ -571,6 +572,15 @@ bool log_core::takes_entries() const noexcept {
          can_continue_journal() && ((peers_.is_at_replica() && !has_stopped()) || !is_far_ahead_of_machine());
 }
 
+/// A node that catches up without a problem may only be opening its database.
+bool log_core::lacks_donor() const {
+  bool may_get_one = !repair_.is_stuck() || !peers_.knows_all() || peers_.can_any_apply();
+  peers_.visit_others([&](const node_id&, const machine_report& other, bool /*is_replica*/) {
+    if (other.state == machine_state::catching_up && other.problem.empty()) may_get_one = true;
+  });
+  return !may_get_one;
+}
+
 /// Beside a machine, damage is not repaired in entries that could be trimmed.
 std::uint64_t log_core::first() const noexcept {
   if (!setup_.has_machine) return follower_.bounds().kept_from;
@@ -693,7 +703,7 @@ log_status log_core::status() const {
   peers_.describe(now);
   leadership_.describe(now, peers_, chain_);
   now.is_follower = setup_.is_follower;
-  now.lacks_donor = repair_.is_stuck() && !peers_.can_any_apply();
+  now.lacks_donor = lacks_donor();
   return now;
 }
 

@@ -202,6 +202,7 @@ private:
   [[nodiscard]] position own_position() const noexcept;
   [[nodiscard]] machine_state state() const noexcept;
   [[nodiscard]] const std::string& problem() const noexcept;
+  [[nodiscard]] bool lacks_donor() const;
   [[nodiscard]] machine_report own_report() const;
 
   log_setup setup_;

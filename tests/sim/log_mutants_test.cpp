@@ -159,12 +159,14 @@ void set_to_load_atomically(sim::machine& each) {
   each.log.loads_atomically = each.log.stores_history = true;
 }
 
+void give_other_history(sim::hashed_state& database) {
+  using sim::logs::history_id;
+  database.history = history_id{history_id::from_text(database.history).log, sim::foreign_epoch, 1}.text();
+}
+
 std::string database_swapped_during_load() {
   log_scene scene{log_kind::on_disk, set_to_load_atomically};
-  interrupt_load(scene, [](sim::hashed_state& database) {
-    using sim::logs::history_id;
-    database.history = history_id{history_id::from_text(database.history).log, sim::foreign_epoch, 1}.text();
-  });
+  interrupt_load(scene, give_other_history);
   scene.world.run_for(5s);
   scene.expects_violations = scene.disk(2).written.index != 5;
   if (scene.expects_violations) return scene.cluster.checks().violations().at(0);
@@ -201,6 +203,40 @@ TEST_CASE("L7: an unfinished load replaces the node's own database once the chai
   scene.converge();
   CHECK(scene.status(2).snapshots_loaded == 1);
   CHECK(scene.status(2).snapshot_bytes_received == 0);
+}
+
+TEST_CASE("L7: a database that waits for its check does not displace the journal or the snapshot", "[log]") {
+  log_scene scene{log_kind::on_disk, set_to_load_atomically};
+  interrupt_load(scene, [&](sim::hashed_state& database) {
+    scene.cluster.kill(scene.at(2), false);
+    scene.world.run_for(2min);  // its donor gives up
+    scene.write_past_trim(0);
+    give_other_history(database);
+    database.index = 10'000;
+    scene.at(2).ailments.hangs = true;  // until the chain has checked the journal
+  });
+  scene.world.run_for(1s);
+  scene.at(2).ailments = {};
+  scene.await_problem(2, "not those of this chain");
+  scene.world.run_for(1s);
+  const std::vector<std::string> files = scene.disk(2).files.names();
+  CHECK(std::ranges::none_of(files, [](const std::string& name) { return name.ends_with("10001"); }));
+  CHECK_THAT(files, Catch::VectorContains(std::string{"snapshot.unloaded"}));
+}
+
+TEST_CASE("a node does not report the log as lost while the others are still starting", "[log]") {
+  log_scene scene{log_kind::on_disk};
+  scene.write_past_trim(0);
+  scene.kill_all();
+  scene.disk(2).written = scene.disk(2).synced = {};
+  scene.disk(2).files.remove("snapshot");
+  for (const std::size_t each : {0U, 1U}) {
+    scene.at(each).ailments.hangs = true;
+    scene.at(each).log.config.snapshot_timeout = 10min;
+  }
+  scene.restart_all();
+  scene.await_problem(2, "no node offers");
+  CHECK_FALSE(scene.status(2).lacks_donor);
 }
 
 TEST_CASE("L8: a copy does not help its donor to outvote the right replica", "[log][mutants]") {

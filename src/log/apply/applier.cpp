@@ -287,8 +287,16 @@ void applier::end_call(const machine_result& result, local_log& log, const log_s
   if (works() && result.last_applied != applied_)
     return fail({.problem = "last_applied returns " + std::to_string(result.last_applied)}, log, step.now);
   if (result.of == machine_job::kind::load_snapshot) note_load(result.last_applied, log, step);
-  is_load_deferred_ = phase_ == phase::loading && result.has_recovered;
-  note_state(result);
+  phase_ == phase::loading&& result.has_recovered ? defer_load(result) : note_state(result);
+}
+
+/// L7: the load is repeated when the chain has checked the database that it replaces.
+void applier::defer_load(const machine_result& found) {
+  phase_ = phase::lacking;
+  is_load_deferred_ = true;
+  is_history_checked_ = false;
+  history_ = found.history;
+  applied_ = found.last_applied;
 }
 
 /// A machine that has recovered is checked like one that starts. It may have reopened any file.
@@ -306,7 +314,7 @@ void applier::note_state(const machine_result& result) {
   history_ = result.history;
   linked_bytes_ = result.linked_bytes;
   is_state_known_ = true;
-  phase_ = is_load_deferred_ ? phase::lacking : phase::working;
+  phase_ = phase::working;
   applied_ = result.last_applied;
   synced_ = result.is_durable ? std::optional{applied_} : std::nullopt;
 }

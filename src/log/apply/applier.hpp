@@ -97,6 +97,7 @@ private:
   void begin_next(local_log& log, const digest_demand& demand, const log_step& step);
   void continue_retry(const local_log& log, const log_step& step);
   void load(const local_log& log, const log_step& step);
+  void defer_load(const machine_result& found);
   void note_state(const machine_result& result);
   void note_verdict(std::uint64_t index, local_log& log);
   [[nodiscard]] bool should_load(const local_log& log) const noexcept;
@@ -118,7 +119,7 @@ private:
   std::size_t given_ = 0;                     // entries in that call
   bool is_writing_ = false;
   bool worked_before_load_ = false;
-  bool is_load_deferred_ = false;  // until the chain has checked the database that it replaces
+  bool is_load_deferred_ = false;
   bool is_state_known_ = false;
   bool may_be_foreign_ = false;
   bool refuses_snapshots_ = false;

@@ -181,16 +181,17 @@ bool may_have_data(state_machine& machine) noexcept {
 }
 
 /// A backup may replace only an empty state machine. The mark ends before the load, which a crash may interrupt.
-void admit_restored_snapshot(state_machine& machine, files& folder) {
+void admit_restored_snapshot(state_machine& machine, files& folder, bool is_guarded) {
   const std::uint64_t index = call_machine("last_applied", [&] { return machine.last_applied(); });
   if (index == 0 && !has_unreplicated_data(machine).value_or(false)) return folder.remove(snapshot_names::restored);
+  const std::string consent =
+      ". To let the backup replace that data instead, remove the file " + folder.path_of(snapshot_names::restored);
   throw job_failure{errc::foreign_data,
                     "this node was restored from a backup, but its state machine already has " +
                         (index == 0 ? "data" : "entries up to " + std::to_string(index)) +
                         ". Nothing was erased. Move that data away, and start the node with an empty state machine. "
-                        "To continue with that data, call async_adopt in a new cluster with empty node directories. "
-                        "To let the backup replace that data instead, remove the file " +
-                        folder.path_of(snapshot_names::restored)};
+                        "To continue with that data, call async_adopt in a new cluster with empty node directories" +
+                        (is_guarded ? "" : consent)};
 }
 
 /// L7: whether only the chain can tell that a database is of the snapshot's history. Later entries of the snapshot's
@@ -295,11 +296,13 @@ void machine_worker::load_snapshot(const machine_job& job, machine_result& resul
   if (!mutant(log_mutation::loads_unverified_files))
     access.supervise(
         [&] { snapshot_source{folder_, *stored}.verify(job.verified_stamp, [&] { in.report_progress(); }); });
-  if (has_file(folder_, snapshot_names::restored)) admit_restored_snapshot(machine_, folder_);
-  if (guard_ != nullptr && needs_check(guard_->position_to_replace(), job.checked, at)) {
-    sync(result);
-    result.of = machine_job::kind::recover;
-    result.has_recovered = true;
+  if (has_file(folder_, snapshot_names::restored)) admit_restored_snapshot(machine_, folder_, guard_ != nullptr);
+  const position held = guard_ == nullptr ? position{} : guard_->position_to_replace();
+  if (needs_check(held, job.checked, at)) {
+    result = {.of = machine_job::kind::recover,
+              .last_applied = held.index,
+              .history = stored_history(),
+              .has_recovered = true};
     return;
   }
   try {

@@ -130,7 +130,7 @@ TEST_CASE("a snapshot replaces only a database that it continues, or that the ch
     const machine_result result = machine_worker{node.machine, node.folder, &database}.run(
         {.what = machine_job::kind::load_snapshot, .checked = checked});
     REQUIRE_FALSE(result.error);
-    return result.last_applied == 9;
+    return node.machine.applied == 9;
   };
   CHECK(loads({}));
   CHECK(loads(after(9)));
