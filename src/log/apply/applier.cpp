@@ -287,7 +287,8 @@ void applier::end_call(const machine_result& result, local_log& log, const log_s
   if (works() && result.last_applied != applied_)
     return fail({.problem = "last_applied returns " + std::to_string(result.last_applied)}, log, step.now);
   if (result.of == machine_job::kind::load_snapshot) note_load(result.last_applied, log, step);
-  phase_ == phase::loading&& result.has_recovered ? defer_load(result) : note_state(result);
+  if (phase_ == phase::loading && result.has_recovered) return defer_load(result);
+  note_state(result);
 }
 
 /// L7: the load is repeated when the chain has checked the database that it replaces.
