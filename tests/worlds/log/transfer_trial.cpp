@@ -90,7 +90,11 @@ bool transfer_trial::prepare(const machine& writer) {
   if (!await([&] { return std::ranges::all_of(calls, [](const auto& each) { return *each && !(*each)->error; }); }))
     cluster_.checks_of_log().fail(writer, "or of another node writes no snapshot on request");
   world_.run_for(writer.log.config.snapshot_timeout + 1s);  // those of state machines on disk expire
-  return std::ranges::all_of(machines_, [](const machine* each) { return log_status_at(each).first > 1; });
+  // L8: a flaw may have shown only now. Nodes that dispute their states supply no snapshot.
+  return std::ranges::all_of(machines_, [](const machine* each) {
+    const auto status = log_status_at(each);
+    return status.first > 1 && status.diverged_at == 0;
+  });
 }
 
 bool transfer_trial::await_most(const machine& receiver) {
