@@ -574,7 +574,8 @@ bool log_core::takes_entries() const noexcept {
 
 /// A node that catches up without a problem may only be opening its database.
 bool log_core::lacks_donor() const {
-  bool may_get_one = !repair_.is_stuck() || !peers_.knows_all() || peers_.can_any_apply();
+  const bool is_stuck = !own_.can_apply && (repair_.is_stuck() || damage_.is_stuck());
+  bool may_get_one = !is_stuck || !peers_.knows_all() || peers_.can_any_apply();
   peers_.visit_others([&](const node_id&, const machine_report& other, bool /*is_replica*/) {
     if (other.state == machine_state::catching_up && other.problem.empty()) may_get_one = true;
   });
