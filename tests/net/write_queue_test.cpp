@@ -26,8 +26,8 @@ TEST_CASE("many small frames are merged into one buffer for writing", "[net][wri
   for (int i = 0; i < 64; ++i) queue.push(as_bytes("header"), std::vector{bytes{filler(90, 1)}});
   pieces gathered;
   CHECK(queue.gather(gathered) == 1);
-  CHECK(gathered[0].size() == 64 * 100);
-  CHECK(queue.size() == 64 * 100);
+  CHECK(gathered[0].size() == 6400);
+  CHECK(queue.size() == 6400);
 }
 
 TEST_CASE("large values are queued for writing without a copy", "[net][write_queue]") {

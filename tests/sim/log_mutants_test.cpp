@@ -221,7 +221,7 @@ TEST_CASE("L7: a database that waits for its check does not displace the journal
   scene.world.run_for(1s);
   const std::vector<std::string> files = scene.disk(2).files.names();
   CHECK(std::ranges::none_of(files, [](const std::string& name) { return name.ends_with("10001"); }));
-  CHECK_THAT(files, Catch::VectorContains(std::string{"snapshot.unloaded"}));
+  CHECK(std::ranges::count(files, "snapshot.unloaded") == 1);
 }
 
 TEST_CASE("a node does not report the log as lost while the others are still starting", "[log]") {
