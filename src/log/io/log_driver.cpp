@@ -352,6 +352,7 @@ std::optional<std::uint64_t> log_driver::try_barrier() const {
 log_status log_driver::status() const {
   const std::lock_guard guard{mutex_};
   log_status now = core_.status();
+  if (is_detached_) now.state = machine_state::absent;  // its node may get the next log before this one has stopped
   if (!ending_) return now;
   now.state = ending_->error == asio::error::operation_aborted ? machine_state::absent : machine_state::failed;
   now.problem = ending_->problem;
