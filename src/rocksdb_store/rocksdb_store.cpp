@@ -67,7 +67,12 @@ void check(const rocksdb::Status& status) {
   std::error_code code = std::make_error_code(std::errc::io_error);
   if (is_disk_full(status)) code = std::make_error_code(std::errc::no_space_on_device);
   if (is_damage(status)) code = errc::damaged_data;
-  throw std::system_error{code, "RocksDB: " + status.ToString()};
+  std::string text = "RocksDB: " + status.ToString();
+  if (text.ends_with(std::generic_category().message(EMFILE))) {
+    code = std::make_error_code(std::errc::too_many_files_open);
+    text = "this process is out of file descriptors: raise its limit (ulimit -n). " + text;
+  }
+  throw std::system_error{code, text};
 }
 
 rocksdb::Slice slice_of(bytes_view view) noexcept {

@@ -28,6 +28,7 @@
 #include "artillery/error.hpp"
 #include "artillery/replication/check_store.hpp"
 #include "catch.hpp"
+#include "net/no_descriptors.hpp"
 #include "replication/store/engine_buffer.hpp"
 #include "replication/store/store_damage.hpp"
 #include "replication/store/store_failure.hpp"
@@ -334,6 +335,16 @@ TEST_CASE("a database leaves half of the file descriptors to the rest of the pro
   }
   REQUIRE(::setrlimit(RLIMIT_NOFILE, &before) == 0);
   CHECK(stored_options(scratch.file("objects")).find("\n  max_open_files=50\n") != std::string::npos);
+}
+
+TEST_CASE("a database without file descriptors names the limit, and does not blame the disk", "[rocksdb]") {
+  const support::scratch_directory scratch;
+  const auto open = [&] {
+    const net::no_descriptors none;
+    const rocksdb_store opened{{.path = scratch.file("objects")}};
+  };
+  CHECK(error_of(open) == std::errc::too_many_files_open);
+  CHECK_THROWS_WITH(open(), Catch::Contains("raise its limit (ulimit -n)"));
 }
 
 TEST_CASE("only a database that is in use is reported as such", "[rocksdb]") {

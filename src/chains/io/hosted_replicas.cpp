@@ -9,6 +9,7 @@
 #include "chains/configs.hpp"
 #include "net/detached_calls.hpp"
 #include "net/file/durable_file.hpp"
+#include "net/shortage.hpp"
 #include "replication/interface/io/embedding.hpp"
 
 namespace artillery::chains {
@@ -163,7 +164,8 @@ void hosted_replicas::erase(const action::erase_replica& what) {
 
 void hosted_replicas::on_ended(std::size_t chain, std::error_code why) {
   entry& own = replicas_.at(chain);
-  if (why != asio::error::operation_aborted) own.failure = why.message();
+  if (why != asio::error::operation_aborted)
+    own.failure = why == std::errc::too_many_files_open ? net::explained(why) : why.message();
   clients_.set_replica(chain, nullptr);
   own.replica.reset();
   notify_.changed();

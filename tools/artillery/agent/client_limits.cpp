@@ -18,8 +18,10 @@ std::string warn_of_few_files(rlim_t limit, std::size_t engines, rlim_t of_each)
   constexpr rlim_t few = 64;
   if (engines == 0 || of_each >= few) return {};
   return "the limit of " + std::to_string(limit) + " open files leaves " + std::to_string(of_each) +
-         " to each RocksDB engine of this agent (up to " + std::to_string(engines) +
-         "). With more table files than that, reads become slow. Raise the limit (ulimit -Hn)";
+         " to each RocksDB engine of this agent (up to " + std::to_string(engines) + "). " +
+         (of_each < engine_files_min ? "Its replicas can fail for lack of files"
+                                     : "With more table files than that, reads become slow") +
+         ". Raise the limit (ulimit -Hn)";
 }
 
 }  // namespace
