@@ -104,7 +104,10 @@ TEST_CASE("a node refuses subscriptions to its own topics", "[embedding][message
   host_program host;
   node alone{host.context.get_executor(), host.config(0)};
   membership::subscription pings = alone.subscribe(std::string{node_config::ping_topic});
-  CHECK_THROWS_WITH(awaited(pings.async_next(use_future)), make_error_code(errc::invalid_argument).message());
+  // Shared, so that it outlives the check: the thread sanitizer does not see the reference count of an exception.
+  const auto refused = pings.async_next(use_future).share();
+  REQUIRE(refused.wait_for(patience) == std::future_status::ready);
+  CHECK_THROWS_WITH(refused.get(), make_error_code(errc::invalid_argument).message());
 }
 
 TEST_CASE("a node admits only the members that its filter accepts", "[embedding]") {
