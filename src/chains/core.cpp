@@ -202,12 +202,9 @@ void core::testify(step& at) {
 }
 
 inventory core::take_inventory(const inventory_question& asked, step& at) {
-  const std::uint64_t own = guard_.cluster();
-  const bool is_meant = own == 0 || own == asked.halts_table || detail::is_rebuilt_from(asked.halts_table, own);
-  if (asked.halts_table != 0 && is_meant && halt_.empty())
-    halt(lost_table("a rebuild of the table of views has begun, and has not finished"), at);
+  halt_for_rebuild(asked.halts_table, at);
   replicas_.inspect(hosts_, at);
-  return {own,
+  return {guard_.cluster(),
           seen_,
           !halt_.empty(),
           at.facts.root.is_divided,
@@ -274,6 +271,7 @@ bool core::take_rows(request_id request, const table_reply& reply, step& at) {
   seen_ = reply.error ? std::nullopt : std::optional{seen_table{rows.cluster.id, reply.source}};
   if (!reply.error && guard_.adopt_rebuilt(rows, reply.source, !halt_.empty(), at)) {
     resume(at);
+    halt_for_rebuild(halted_for_, at);
     return false;
   }
   if (halt_.empty()) {
@@ -295,6 +293,14 @@ void core::halt(std::string why, step& at) {
   replicas_.halt(at);
   routes_.clear();
   local_ = {};
+}
+
+/// M7: the lost table may itself be a rebuilt one that this node reads only later. That must not end the halt.
+void core::halt_for_rebuild(std::uint64_t lost, step& at) {
+  const std::uint64_t own = guard_.cluster();
+  if (lost == 0 || (own != 0 && own != lost && !detail::is_rebuilt_from(lost, own))) return;
+  if (!detail::is_rebuilt_from(halted_for_, lost)) halted_for_ = lost;
+  if (halt_.empty()) halt(lost_table("a rebuild of the table of views has begun, and has not finished"), at);
 }
 
 /// Replicas and clients begin in a rebuilt table as after a restart of the node; those in memory, as after a force.

@@ -97,6 +97,7 @@ private:
   [[nodiscard]] bool take_replies(step& at);
   [[nodiscard]] bool take_rows(request_id request, const table_reply& reply, step& at);
   void halt(std::string why, step& at);
+  void halt_for_rebuild(std::uint64_t lost, step& at);
   void resume(step& at);
   void update_rebuild(step& at);
   [[nodiscard]] inventory take_inventory(const inventory_question& asked, step& at);
@@ -155,6 +156,7 @@ private:
   std::vector<node_id> drained_;
   time_point stores_at_ = time_point::min();  // `max` while the id is written
   std::string halt_;                          // why this node has stopped its chains
+  std::uint64_t halted_for_ = 0;              // the newest table that a rebuild has declared lost
   std::string store_problem_;
   std::set<request_id> writes_;
   std::map<std::size_t, action::set_route> routes_;
