@@ -166,9 +166,14 @@ void node_operator::choose_side(const std::vector<machine*>& stopped) {
   }
   run_command("sides_chosen", *serving.front(), false, command);
   if (has_text(*refusal, "move its directory away")) return empty_directories({serving.front()});
-  if (!has_text(*refusal, "follow its status instead")) return;
-  keep_one_chain();
-  empty_directories({serving.front()});
+  if (has_text(*refusal, "follow its status instead")) {
+    keep_one_chain();
+    return empty_directories({serving.front()});
+  }
+  for (machine* const each : saying("`artillery recover`")) {
+    if (refusal->starts_with(each->config.name + ' ') && has_text(*refusal, "run the recovery at that node"))
+      run_command("recoveries", *each, false, command);
+  }
 }
 
 bool node_operator::keep_one_chain() {
