@@ -88,7 +88,17 @@ void quorum_core::use_voters(const std::vector<voter_address>& voters, time_poin
   out.deliver(quorum_notice{log_level::warning, "another list of voters was ignored: the voters are already known"});
 }
 
+/// The vote here may have been used since the start. The node then stays with that chain, as it would after a restart.
 void quorum_core::use_members(std::vector<member> voters, time_point now, sink& out) {
+  if (const acceptor* const voter = register_.voter(); voter != nullptr && voter->state().is_founded()) {
+    register_.stay_with(voter->state().genesis);
+    const std::vector<member>& own = voter->state().voters();
+    const auto is_own = [&own](const member& one) {
+      return std::ranges::any_of(own, [&one](const member& each) { return each.id.node == one.id.node; });
+    };
+    if (!own.empty() && (voters.size() != own.size() || !std::ranges::all_of(voters, is_own)))
+      voters = without_incarnations(own);
+  }
   config_.voters = std::move(voters);
   run(now, out, [&](register_collector& inner) {
     register_.use_voters(config_.voters, now, inner);
