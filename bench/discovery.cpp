@@ -61,7 +61,8 @@ int main(int count, char** words) {
   wanted.products = {product::ours, product::floor};
   if (with_peers) wanted.products.assign(all_products.begin(), all_products.end());
   auto run = results::start_run("discovery", {{"services", std::to_string(wanted.services)},
-                                              {"rounds", std::to_string(wanted.rounds)},
+                                              {"rounds_with_loss", std::to_string(wanted.rounds)},
+                                              {"file_system", "not used"},
                                               {"seeks", std::to_string(wanted.seeks)},
                                               {"addresses", wanted.ipv6 ? "IPv4 and IPv6" : "IPv4"}});
   return bench::measure_and_print(run, [&] { measure_all(run, wanted); });

@@ -16,11 +16,11 @@ from clusters.etcd import ETCD, Etcd
 from clusters.failover_rows import SHARES_OF_LEADER, Results, failover_rows
 from clusters.failover_trial import FAULTS, STATES, Figures, Trial, run_trial
 from clusters.rolling_restart import rolling_rows
-from clusters.rows import ETCD_PEER, Run, file_system_of
+from clusters.rows import ETCD_PEER, OURS, Run, file_system_of, guarantees
 from clusters.site import executable, positive, run_program, some_of
 from harness import check
 
-FEW_TIMES = 3
+FEW_TIMES = 5
 
 
 def arguments() -> argparse.Namespace:
@@ -32,8 +32,8 @@ def arguments() -> argparse.Namespace:
     add("--times", type=positive, default=20, help=f"trials of a case; at most {FEW_TIMES} if no target needs it")
     for option, known in (("--faults", FAULTS), ("--positions", Chain.POSITIONS), ("--chains", STATES)):
         add(option, type=functools.partial(some_of, known), default=",".join(known), help="only these")
-    add("--jobs", type=positive, default=4, help="clusters that run side by side")
-    add("--dir", default="/dev/shm", help="where the members keep their data; on a disk, use --jobs 1")
+    add("--jobs", type=positive, default=1, help="clusters that run side by side; on a disk, they delay each other")
+    add("--dir", default="/var/tmp", help="where the members keep their data")
     add("--warm-up", type=float, default=2.2, metavar="SECONDS", help="least time of writes before a fault")
     add("--large-mib", type=positive, default=256, help="size of a large chain")
     add("--artillery", type=executable, default=ARTILLERY, help="path of the agent")
@@ -95,15 +95,16 @@ def run_trials(given: argparse.Namespace) -> Results:
 
 def main() -> None:
     given = arguments()
-    with Run("failover", trials=given.times, concurrent_clusters=given.jobs, warm_up_seconds=given.warm_up,
+    with Run("failover", concurrent_clusters=given.jobs, warm_up_seconds=given.warm_up,
              file_system=file_system_of(given.dir)) as run:
+        run.guarantees[OURS] = guarantees(3)
         if given.peers:
             run.find_version(ETCD_PEER, given.etcd, "--version")
         results = {} if given.rolling == "only" else run_trials(given)
         if results:
             failover_rows(run, results, given.positions, given.large_mib)
         if given.rolling:
-            rolling_rows(run, given, min(given.times, FEW_TIMES))
+            rolling_rows(run, given, min(given.times, 3))
         failed = sum(not figures for figures in results.values())
         check(not failed, f"{failed} of {len(results)} trials have failed: see above, or keep their logs with --keep")
 

@@ -97,10 +97,11 @@ int main(int count, char** words) {
   wanted.quiet = std::chrono::seconds{quiet};
   wanted.libraries = {peers::library::ours};
   if (with_peers) wanted.libraries.assign(peers::all_libraries.begin(), peers::all_libraries.end());
-  auto run = results::start_run("membership", {{"rounds", std::to_string(wanted.rounds)},
-                                               {"events", std::to_string(wanted.events)},
+  auto run = results::start_run("membership", {{"events", std::to_string(wanted.events)},
+                                               {"event_bytes", "64"},
                                                {"kills", std::to_string(wanted.kills)},
-                                               {"seconds", std::to_string(quiet)},
-                                               {"busy threads", std::to_string(busy)}});
+                                               {"idle_seconds", std::to_string(quiet)},
+                                               {"file_system", "not used"}});
+  if (busy != 0) run.context.settings["busy_threads"] = std::to_string(busy);
   return bench::measure_and_print(run, [&] { measure_all(run, wanted, busy); });
 }

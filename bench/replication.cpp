@@ -2,7 +2,8 @@
 // bench/peers/replication/README.md describes the method.
 //
 //   ./dev bench replication [--peers] [--only TRIAL,…] [--rounds N] [--seconds S] [--objects N] [--share PERCENT]
-//                           [--busy N] [--server-time] [--artillery PROGRAM] [--other PROGRAM]
+//                           [--loads 1x1,64x1] [--no-floors] [--whole-rounds] [--busy N] [--server-time]
+//                           [--artillery PROGRAM] [--other PROGRAM]
 //
 // Trials: reads, deep-reads, spread, writes, deep-writes, one-key, large, memory, transactions, watches, expiry,
 // polling, threads, capacity, routing, contention.

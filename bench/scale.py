@@ -10,8 +10,8 @@ from pathlib import Path
 from clusters import shares
 from clusters.chain import ARTILLERY
 from clusters.etcd import ETCD
-from clusters.redis_cluster import REDIS
-from clusters.rows import Run, file_system_of
+from clusters.redis_cluster import VALKEY
+from clusters.rows import OURS, Run, file_system_of, guarantees
 from clusters.scale_lone import lone_rows
 from clusters.scale_pauses import crash_rows, idle_rows, move_rows
 from clusters.scale_resize import resize_rows
@@ -33,17 +33,17 @@ def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
     add = parser.add_argument
     add("--peers", action=argparse.BooleanOptionalAction, default=True,
-        help="also measure Redis Cluster, and a crash with the views in etcd")
+        help="also measure Valkey Cluster, and a crash with the views in etcd")
     add("--only", type=functools.partial(some_of, list(GROUPS)), default=",".join(GROUPS), help="only these")
     add("--nodes", type=sizes, default="3,6,12", help="sizes of the clusters whose speed is measured")
     add("--share", type=positive, default=10, metavar="PERCENT", help="of a processor, for each node")
     add("--seconds", type=positive, default=5, help="of one measurement")
     add("--rounds", type=positive, default=3, help="measurements of each speed")
     add("--times", type=positive, default=3, help="trials of each kind of crash")
-    add("--dir", default="/dev/shm", help="where the nodes keep their data")
+    add("--dir", default="/var/tmp", help="where the nodes keep their data")
     add("--artillery", type=executable, default=ARTILLERY, help="path of the agent")
     add("--baseline", type=executable, help="path of another build of the agent, to compare with; not in resize")
-    add("--redis", default=REDIS, help="path of redis-server")
+    add("--redis", default=VALKEY, help="path of Valkey or Redis")
     add("--etcd", default=ETCD, help="path of etcd")
     add("--keep", type=Path, metavar="DIR", help="keep the logs of crashes and moves there")
     given = parser.parse_args()
@@ -61,6 +61,7 @@ def main() -> None:
     if "speed" in given.only:
         shares.parent_group()
     with Run("scale", seconds=given.seconds, file_system=file_system_of(given.dir)) as run:
+        run.guarantees[OURS] = guarantees(3)
         for name in given.only:
             GROUPS[name](run, given)
 

@@ -10,6 +10,7 @@ from clusters.machine_leaders import failover_rows, hand_over_rows, term_rows
 from clusters.machine_options import add_member_options, new_run
 from clusters.machine_space import growth_rows, snapshot_rows
 from clusters.machine_speed import TARGETS, speed_rows
+from clusters.rows import OURS, guarantees
 from clusters.site import positive, run_program, some_of
 
 GROUPS = {name: speed_rows for name in TARGETS} | {
@@ -22,6 +23,8 @@ def arguments() -> argparse.Namespace:
     add = parser.add_argument
     add("--only", type=functools.partial(some_of, list(GROUPS)), default=",".join(TARGETS),
         help=f"some of {','.join(GROUPS)}")
+    add("--cases", type=lambda text: text.split(","), default="*", metavar="PATTERN,...",
+        help="of the first four groups, only the cases that match, such as '1 in flight at the head*'")
     add("--floors", action=argparse.BooleanOptionalAction, default=True,
         help="also measure the bare chains, and nodes without disks")
     add("--snapshot-mib", type=positive, default=2048, help="size of the snapshot")
@@ -41,6 +44,7 @@ def arguments() -> argparse.Namespace:
 def main() -> None:
     given = arguments()
     with new_run("state_machine", given) as run:
+        run.guarantees[OURS] = guarantees(3)
         for add_rows in dict.fromkeys(GROUPS[name] for name in given.only):
             add_rows(run, given)
 

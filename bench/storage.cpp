@@ -2,7 +2,8 @@
 // measures etcd, and Valkey or Redis. bench/peers/storage/README.md describes the method.
 //
 //   ./dev bench storage [--peers] [--only writes,restart,checkpoint,growth] [--rounds N] [--seconds S] [--objects N]
-//                       [--overwrites N] [--busy N] [--server-time] [--artillery PROGRAM] [--other PROGRAM]
+//                       [--overwrites N] [--loads 1x1,64x1] [--no-floors] [--whole-rounds] [--busy N] [--server-time]
+//                       [--artillery PROGRAM] [--other PROGRAM]
 
 #include "benchmark.hpp"
 #include "disk_trials.hpp"

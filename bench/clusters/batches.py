@@ -8,6 +8,7 @@ import threading
 import time
 from collections.abc import Sequence
 from dataclasses import dataclass, field
+from pathlib import Path
 
 from .chain import command
 
@@ -85,6 +86,11 @@ class Load:
 
     def operations(self, since: float, until: float) -> int:
         return DEPTH * sum(since < at <= until for each in self.streams for at in each.answered)
+
+    def seconds_without_cpu(self) -> float:
+        """Returns how long the load's thread has waited for a CPU, or 0 if the kernel does not count that."""
+        counts = Path(f"/proc/self/task/{self._thread.native_id}/schedstat")
+        return int(counts.read_text().split()[1]) / 1e9 if counts.exists() else 0
 
     def _check(self) -> None:
         if self._failure:

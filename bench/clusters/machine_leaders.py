@@ -24,7 +24,7 @@ def lead_under_load(machines: Machines, position: str, given: argparse.Namespace
     members = machines.settle()
     machines.move_leader(members[Chain.POSITIONS.index(position)])
     machines.set_loads(dict.fromkeys(members, Load(given.writers)))
-    time.sleep(random.uniform(2.2, 2.6) * given.seconds)  # in no fixed phase of any timer
+    time.sleep(random.uniform(2.2, 2.6))  # in no fixed phase of any timer
 
 
 def first_commit_ns(machines: Machines) -> int:

@@ -1,8 +1,11 @@
 """The rates of writes and linearizable reads of state machines, and their targets."""
 import argparse
 import contextlib
+import fnmatch
 import itertools
 import sys
+
+from harness import check
 
 from .machine_turns import CPU_TIME, RATE, Case, measure, warm_clusters
 from .machines import Load, Machines, Member, builds
@@ -21,8 +24,7 @@ TARGETS: dict[str, dict[Case, float | None]] = {
     "delay": {Case(Load(1)): 0.63},
     "bandwidth": {Case(Load(64, size=16384)): 1.7},
 }
-# A slow link completes entries in bursts, so it needs longer turns.
-TURN_LENGTHS = {"writes": 1, "reads": 1 / 3, "delay": 1, "bandwidth": 3}
+SLOW_LINK_SECONDS_MIN = 3  # such a link completes entries in bursts
 
 
 def members_of(given: argparse.Namespace) -> dict[str, Member]:
@@ -58,6 +60,7 @@ def case_rows(run: Run, group: str, case: Case, clusters: dict[str, Machines], g
     print(f"{calls}: {label}", file=sys.stderr)
     products = [name for name in clusters if takes_part(name, group, case)]
     peers = [name for name in products if name in (RAFT, RAFT_BATCHED)]
+    seconds = max(given.seconds, SLOW_LINK_SECONDS_MIN) if group == "bandwidth" else given.seconds
     with contextlib.ExitStack() as links:
         for site in (clusters[name].site for name in products):
             if group == "delay":
@@ -65,8 +68,8 @@ def case_rows(run: Run, group: str, case: Case, clusters: dict[str, Machines], g
             elif group == "bandwidth":
                 links.enter_context(site.limited_links(MEGABITS))
         results = interleave(products, given.rounds, lambda name: measure(
-            clusters[name], Case(case.load) if name in peers else case, given.seconds * TURN_LENGTHS[group]))
-    table, least = Table(run, "State machine", entry_bytes=case.load.size), TARGETS[group][case]
+            clusters[name], Case(case.load) if name in peers else case, seconds))
+    table, least = Table(run, "State machine", entry_bytes=case.load.size, seconds=seconds), TARGETS[group][case]
     table.add_rate(f"{calls} per second, {label}", samples_of(RATE, results),
                    *(at_least(least, of=peer) for peer in peers if least))
     if group == "writes":
@@ -74,7 +77,9 @@ def case_rows(run: Run, group: str, case: Case, clusters: dict[str, Machines], g
 
 
 def speed_rows(run: Run, given: argparse.Namespace) -> None:
-    cases = [(group, case) for group in TARGETS if group in given.only for case in TARGETS[group]]
+    cases = [(group, case) for group in TARGETS if group in given.only for case in TARGETS[group]
+             if any(fnmatch.fnmatch(label_of(group, case), pattern) for pattern in given.cases)]
+    check(cases, f"--cases: no case matches {','.join(given.cases)}: expected a pattern such as '*head*'")
     members = {name: member for name, member in members_of(given).items()
                if any(takes_part(name, *each) for each in cases)}
     with warm_clusters(members, Load(), given) as clusters:

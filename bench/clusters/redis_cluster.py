@@ -1,15 +1,22 @@
-"""Redis Cluster on loopback. Each node has a primary, and replicas of the primaries of the two nodes before it."""
+"""Valkey or Redis Cluster on loopback. Each node has a primary, and replicas of those of the two nodes before it."""
+import shutil
 import socket
 
-from harness import wait_until
+from harness import run, wait_until
 
 from . import batches
 from .batches import SLOTS, Stream
 from .chain import BUILD, command
 from .site import Site
 
-REDIS = str(BUILD / "storage-peers/usr/bin/redis-server")
+VALKEY = (shutil.which("valkey-server") or shutil.which(BUILD / "valkey/bin/valkey-server")
+          or BUILD / "storage-peers/usr/bin/redis-server")
 COPIES = 3
+
+
+def cluster_name(program: str) -> str:
+    """Returns "Valkey Cluster" or "Redis Cluster"."""
+    return f"{run(program, '--version').stdout.split()[0]} Cluster"
 
 
 def ask(port: int, *words: object) -> str:

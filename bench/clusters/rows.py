@@ -8,12 +8,17 @@ import results
 from harness import run
 
 OURS, BASELINE = "artillery", "baseline"
-RAFT, RAFT_BATCHED, ETCD_PEER, REDIS_PEER = "libraft", "libraft, batched", "etcd", "Redis Cluster"
-# What a reader must know to compare each peer with artillery.
-PEERS = {RAFT: "Takes all calls at its leader, and waits for the fsync of two of three members.",
-         RAFT_BATCHED: "The same as libraft, but submits all waiting entries in one call.",
-         ETCD_PEER: "Needs two of three members. Its leader stands for the head, and a follower for the others.",
-         REDIS_PEER: "WAIT 2 does not promise that the replicas have synced. Reads are not linearizable."}
+RAFT, RAFT_BATCHED, ETCD_PEER = "libraft", "libraft, batched", "etcd"
+
+
+def guarantees(awaited: int, is_linearizable: bool = True) -> str:
+    """Has the same words as `guarantees_text` in bench/peers/storage/servers.hpp."""
+    return (f"Writes wait for {awaited} of 3 servers, after fsync. "
+            f"Reads are {'' if is_linearizable else 'not '}linearizable.")
+
+
+PEERS = (dict.fromkeys([RAFT, RAFT_BATCHED, ETCD_PEER], guarantees(2))
+         | dict.fromkeys(["Valkey Cluster", "Redis Cluster"], guarantees(3, is_linearizable=False)))
 
 Target = dict[str, object]
 BySystem = Mapping[str, float | list[float]]  # one figure, or that of each round
@@ -32,11 +37,12 @@ def file_system_of(directory: str) -> str:
 
 
 class Run(results.Run):
-    """A run that records the versions of its peers."""
+    """A run that records the versions and guarantees of its systems."""
 
     def __init__(self, benchmark: str, **settings: object) -> None:
         super().__init__(benchmark, **settings)
         self.versions: dict[str, str] = {}
+        self.guarantees = dict(PEERS)
 
     def __enter__(self) -> "Run":
         return self
@@ -57,7 +63,8 @@ class Table:
         """The targets apply to OURS."""
         for system, rounds in figures.items():
             about: dict[str, object] = {
-                "settings": self._settings, "version": self._run.versions.get(system), "guarantees": PEERS.get(system),
+                "settings": self._settings, "version": self._run.versions.get(system),
+                "guarantees": self._run.guarantees.get(system),
                 "targets": targets if system == OURS else (), "is_floor": system not in (OURS, *PEERS)}
             self._run.add(self._title, measure, system, rounds, unit, better,
                           **{name: value for name, value in about.items() if value}, **fields)

@@ -24,6 +24,7 @@ fail() { say "$*"; exit 1; }
 source "$0/tools/dev/bench.sh"
 source "$0/tools/dev/publish.sh"
 build() { :; }
+use_disk() { :; }
 build_benchmarks() { :; }
 results_tool=$1
 command_bench "${@:2}"
@@ -39,23 +40,30 @@ class Tables(InScratchFolder):
         save("a.json", rounds("artillery", 3000, targets=[{"at_least": 7}]) + rounds("etcd", 1000, guarantees="fsync"))
         self.assertEqual(self.generate("tables\nWrites"), "Before\n<!-- results: tables\nWrites\n-->\n\n"
                          "| Writes | artillery | etcd |\n|---|--:|--:|\n"
-                         f"| Puts | 3,000 ops/s | 1,000 ops/s (3.00×) |\n\n- etcd: fsync\n\n{END}\nAfter\n")
+                         "| Puts | 3,000 ops/s | 1,000 ops/s (3.00×; one round) |\n\n"
+                         f"- Setup: artillery commit: 1234abcd; rounds: 1\n- etcd: fsync\n\n{END}\nAfter\n")
         self.output(PROGRAM, "check", ".", "page.md")
         save("a.json", rounds("artillery", 1))
         self.assertIn("page.md does not match", self.output(PROGRAM, "check", ".", "page.md", code=1))
 
-    def test_behind_names_the_best_peer_in_either_direction(self) -> None:
+    def test_a_better_peer_is_bold_and_the_worst_comparison_is_found_in_either_direction(self) -> None:
         save("a.json", [row for better in ("higher", "lower")
-                        for system, value in [("artillery", 4), ("a", 2), ("b", 5), ("c", 8), ("echo", 99)]
-                        for row in rounds(system, value, measure=better, better=better, unit="", is_floor=value == 99)]
-             + rounds("artillery", 2) + rounds("a", 1))
-        self.assertIn("--:|\n| higher | 4 | c: 8 (0.50×) |\n| lower | 4 | a: 2 (2.00×) |\n\n",
-                      self.generate("behind\n* | * | no floors"))
+                        for system, *values in [("artillery", 4, 4), ("a", 1, 1), ("b", 3, 9), ("c", 8, 8), ("echo", 99)]
+                        for row in rounds(system, *values, measure=better, better=better, unit="",
+                                          is_floor=system == "echo")])
+        self.assertIn("| higher | 4 | 1 (4.00×; 4.00 to 4.00) | 6 (0.67×; tie: 0.44 to 1.33) | **8** (0.50×; 0.50 to "
+                      "0.50) | 99 (", self.generate("tables\n*"))
+        self.assertIn("--:|\n| lower | 4 | a: **1** (4.00×; 4.00 to 4.00) |\n\n", self.generate("figures\nworst"))
 
-    def test_results_are_left_out_only_explicitly(self) -> None:
-        save("a.json", rounds("artillery", 1) + rounds("artillery", 2, group="Reads", measure="Gets"))
-        self.assertIn("no table shows the group 'Reads'", self.generate("tables\nWrites", code=1))
-        self.assertNotIn("Gets", self.generate("tables\n*\nexcept Reads"))
+    def test_no_warning_of_a_round_is_dropped(self) -> None:
+        save("a.json", rounds("artillery", 1, 1, generator_cpu=0.3, note="The load generator waited. A view changed.")
+             + rounds("etcd", 1, generator_limited=True) + rounds("etcd", 1, generator_limited=False))
+        for kind in ("tables", "figures"):
+            text = self.generate(f"{kind}\n*")
+            self.assertRegex(text, r"1 ops/s‡ .*1 ops/s†")
+            self.assertIn("- † In 1 of these 4 rounds, the load generator was the limit.\n"
+                          "- ‡ In 2 of these 4 rounds, the load generator waited for a CPU", text)
+            self.assertIn("limit.\n- artillery: A view changed.\n", text)
 
     def test_names_stay_text(self) -> None:
         save("a.json", rounds("artillery", 1, measure=f"a|*b*\n{END}"))
@@ -66,7 +74,7 @@ class Tables(InScratchFolder):
         save("a.json", rounds("artillery", 1))
         for marker, message in [("tables\nWrites\nReads", "no row matches 'Reads"), ("plots", "unknown kind"),
                                 ("figures\n* | * | artillery | etcd", "no row matches '* | * | etcd'"),
-                                ("percentiles\n*", "the marker selects nothing"),
+                                ("figures\nworst", "the marker selects nothing"),
                                 ("run -->\n<!-- results: run", f"{END} is missing")]:
             text = self.generate(marker, code=1)
             self.assertIn(f"page.md:2: {message}", text)
@@ -76,6 +84,7 @@ class Tables(InScratchFolder):
         save("a.json", rounds("artillery", 1))
         for context, message in [({"commit": "ff"}, "commits 1234abcd and ff"), ({"commit": "f-dirty"}, "committed"),
                                  ({"optimization": "-O2 -flto"}, "not plain -O2"),
+                                 ({"settings": {"file_system": "tmpfs"}}, "not on a disk"),
                                  ({"machine": "other"}, "different machines"), ({"error_message": "x"}, "incomplete")]:
             save("b.json", rounds("etcd", 1), **context)
             self.assertIn(message, self.generate("run", code=1))

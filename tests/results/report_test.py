@@ -10,10 +10,25 @@ class Report(InScratchFolder):
     def report(self, *words: str, code: int = 0) -> str:
         return " ".join(self.output(PROGRAM, "bench", "report", *words, code=code).split())
 
-    def test_ratios_are_formed_within_each_round(self) -> None:
+    def test_a_ratio_is_the_quotient_of_the_printed_medians_with_the_range_of_the_rounds(self) -> None:
         text = self.report(save("a", rounds("etcd", 500, 4000, 1500) + rounds("artillery", 1000, 2000, 3000)))
-        self.assertIn("artillery 2,000 ops/s 3 rounds: 1,000 to 3,000; 2.00× etcd etcd 1,500 ops/s", text)
+        self.assertIn("artillery 2,000 ops/s 3 rounds: 1,000 to 3,000; 1.33× etcd (tie: 0.50 to 2.00) etcd 1,500", text)
         self.assertNotIn("warning", text)
+        text = self.report(save("a", rounds("etcd", 10, 20) + rounds("artillery", 30, 40, 50)))
+        self.assertIn("2.67× etcd (1.50 to 5.00)", text)  # the rounds do not correspond
+        text = self.report(save("a", rounds("etcd", 1004, unit="ms") + rounds("artillery", 9000, unit="ms")))
+        self.assertIn("artillery 9 s 9.00× etcd etcd 1 s", text)
+
+    def test_runs_that_overlap_in_time_get_a_warning(self) -> None:
+        files = [save(name, rounds("etcd", 100), measured={"from": start, "until": start + 5})
+                 for name, start in [("a", 10), ("b", 15), ("c", 19.5)]]
+        self.assertNotIn("warning", self.report(*files[:2], "--merge"))
+        self.assertIn("warning: b and c overlap in time", self.report(*files, "--merge"))
+
+    def test_runs_with_other_guarantees_or_without_a_disk_get_a_warning(self) -> None:
+        files = save("a", rounds("etcd", 1, guarantees="three")), save("b", rounds("etcd", 1, guarantees="two"))
+        self.assertIn("a and b differ in guarantees (three and two). Unless", self.report(*files, "--merge"))
+        self.assertIn("no write was durable", self.report(save("a", rounds("x", 1), settings={"file_system": "tmpfs"})))
 
     def test_targets(self) -> None:
         for ours, theirs, target, verdict in [

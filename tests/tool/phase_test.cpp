@@ -28,18 +28,20 @@ public:
   duration stall_until{};
   duration fails_from = duration::max();
   duration timer_delay{};
+  std::size_t records_found = 1;
+  bool allows_misses = false;
   std::optional<duration> interrupt;
 
   /// Runs two clients with depth 2, and returns the figures after all replies, including late ones.
   figures run(const pace& arrivals, const char* mix = "a") {
-    const std::array clients{connect(), connect()};
+    const std::array clients{connect(0), connect(1)};
     request_source requests{parse_workload(mix), 10, 1};
     record_source records{"p/", {}, 1};
-    phase running{{*this, clients, requests, records, *this}, {phase_kind::workload, arrivals, 2, 5s}};
+    phase running{{*this, clients, requests, records, *this}, {phase_kind::workload, arrivals, 2, 5s, allows_misses}};
     advance_ = [&running] { running.advance(); };
     for (duration at = 1s; at < 20s; at += 1s) events_.emplace(at, [&running] { running.check_timeout(); });
     if (interrupt) events_.emplace(*interrupt, [&running] { running.stop("interrupted"); });
-    for (running.start(); !events_.empty(); events_.erase(events_.begin())) {
+    for (running.advance(); !events_.empty(); events_.erase(events_.begin())) {
       now_ = events_.begin()->first;
       events_.begin()->second();
     }
@@ -48,8 +50,10 @@ public:
     return running.found();
   }
 
-  std::unique_ptr<client> connect() override { return std::make_unique<connection>(*this); }
+  std::unique_ptr<client> connect(std::uint64_t /*number*/) override { return std::make_unique<connection>(*this); }
   [[nodiscard]] system_description describe() const override { return {"model", "1", "none"}; }
+  [[nodiscard]] system_description survey() const override { return describe(); }
+  [[nodiscard]] target_limits limits() const override { return {}; }
   duration now() override { return now_; }
   void wake_at(duration time) override {
     if (std::exchange(wake_, time) != time) events_.emplace(time + timer_delay, advance_);
@@ -69,8 +73,9 @@ private:
 
   void answer(reply_handler& then) {
     const duration start = now_ < stall_from ? now_ : std::max(now_, stall_until);
-    events_.emplace(start + 1ms,
-                    [&then, fails = now_ >= fails_from] { fails ? then.failed("full") : then.succeeded(1); });
+    events_.emplace(start + 1ms, [this, &then, fails = now_ >= fails_from] {
+      fails ? then.failed("full") : then.succeeded(records_found);
+    });
   }
 
   std::multimap<duration, std::function<void()>> events_;
@@ -132,6 +137,69 @@ TEST_CASE("an overloaded run ends in time, and its unsent operations count in th
   CHECK_THAT(ycsb_summary(outcome_with(found)), Catch::Contains("[UNSENT], Operations, 199988000\n"));
 }
 
+TEST_CASE("a stall beyond the end of a run shows in the percentiles of each kind of operation", "[bench]") {
+  simulated_system system;
+  system.stall_from = 2s;
+  system.stall_until = 6s;
+  const run_outcome outcome = outcome_with(system.run({1000, 4s}, "b"));
+  const std::string text = ycsb_summary(outcome);
+  for (const std::string section : {"[READ]", "[UPDATE]"}) {
+    const std::string label = section + ", 95thPercentileLatency(us), ";
+    // Half of the operations are due during the stall. They wait for two to four seconds.
+    CHECK(std::stod(text.substr(text.find(label) + label.size())) == Approx(3.8e6).epsilon(0.02));
+  }
+  CHECK_THAT(text, !Catch::Contains("[SCAN]"));
+  const nlohmann::json rows = summary_of({}, outcome).at("parts").at(0).at("operations");
+  for (const nlohmann::json& row : rows) CHECK(row.at("p95_us").get<double>() == Approx(3.8e6).epsilon(0.02));
+  CHECK(rows.back().at("count") == 2004);
+}
+
+TEST_CASE("the threads of a run together keep its rate and its number of operations", "[bench]") {
+  const auto together = [](pace arrivals) {
+    arrivals.own = {0, 2, 5};
+    figures found = simulated_system{}.run(arrivals);
+    arrivals.own = {2, 3, 5};
+    found.add(simulated_system{}.run(arrivals));
+    return found;
+  };
+  const std::uint64_t rate = GENERATE(1U, 7U, 999U);
+  CHECK(together({rate, 3s}).succeeded() == 3 * rate);
+  CHECK(together({rate, 3s}).throughput() == Approx(rate));
+  CHECK(together({.operations = rate}).succeeded() == rate);
+  const figures overloaded = together({100'001, 2s});
+  CHECK(overloaded.succeeded() + overloaded.unsent.count() == 200'002);
+  CHECK(overloaded.parts.size() == 1);
+}
+
+TEST_CASE("a read that misses a loaded record fails, unless the system may do that", "[bench]") {
+  simulated_system system;
+  system.records_found = 0;
+  const char* const mix = GENERATE("c", "scan=100", "read-update=100");
+  system.allows_misses = GENERATE(false, true);
+  const figures found = system.run({.operations = 10}, mix);
+  CHECK(found.succeeded() == (system.allows_misses ? 10U : 0U));
+  CHECK(found.ended_early.empty() == system.allows_misses);
+  CHECK_THAT(ycsb_summary(outcome_with(found)), Catch::Contains(system.allows_misses ? "NOT_FOUND, 10" : "ERROR, 4"));
+}
+
+TEST_CASE("the results state the weaker of the states before and after the measurement", "[bench]") {
+  const auto row_between = [](const system_description& before, const system_description& after) {
+    figures found = simulated_system{}.run({100, 1s});
+    found.apply_surveys(before, after);
+    return row_with(found);
+  };
+  const system_description three{"model", "1", "Three on disk.", 3, true};
+  const system_description two{"model", "1", "Two on disk.", 2, true};
+  CHECK(row_between(three, two).guarantees == two.guarantees);
+  CHECK(row_between(two, three).guarantees == two.guarantees);
+  CHECK(row_between(two, {"model", "1", "Three in memory.", 3}).guarantees ==
+        "Three in memory. At other times: Two on disk.");
+  CHECK(row_between(three, three).note.empty());
+  system_description whole_again = three;
+  whole_again.changes = 2;
+  CHECK_THAT(row_between(three, whole_again).note, Catch::Contains("may have been weaker"));
+}
+
 TEST_CASE("a late timer is reported as the load generator's delay", "[bench]") {
   simulated_system system;
   system.timer_delay = 3ms;
@@ -142,8 +210,8 @@ TEST_CASE("a late timer is reported as the load generator's delay", "[bench]") {
 }
 
 TEST_CASE("the results say if the load generator was busy, or had to wait for a CPU", "[bench]") {
-  CHECK(row_with({.processor_share = 0.9}).generator_limited == true);
-  CHECK(row_with({.processor_share = 0.5}).generator_limited == false);
+  CHECK(row_with({.busiest_share = 0.9}).generator_limited == true);
+  CHECK(row_with({.processor_share = 2, .busiest_share = 0.5}).generator_limited == false);
   CHECK_THAT(row_with({.waiting_share = 0.5}).note, Catch::Contains("waited for a CPU"));
   CHECK_FALSE(row_with({.waiting_share = 0.5}).generator_limited.has_value());
 }

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "bench/cli/preconditions.hpp"
 #include "bench/cli/run_settings.hpp"
 #include "bench/cli/ycsb_workload.hpp"
 #include "bench/record_source.hpp"
@@ -73,6 +74,7 @@ TEST_CASE("a workload file gives the same load however it is spelled", "[bench]"
       "record\\\r\n   count=5\\\n 0\nfieldlength=70\\",
       "recordcount=1\nrecord\\u0063ount=+50\npath=C:\\\\\nfieldlength=70",
       "workload=com.yahoo.ycsb.workloads.CoreWorkload\nrecordcount=50\nfieldlength=70\nreadallfields=TRUE",
+      "workload=core\nrecordcount=50\nfieldlength=70",
       "workload=site.ycsb.workloads.CoreWorkload\nrecordcount=50\nfieldlength=70\ninsertstart=0\ninsertcount=50");
   CHECK(repeating_command(options_of_file(text)) ==
         repeating_command(options_of_file("recordcount=50\nfieldlength=70")));
@@ -93,7 +95,7 @@ TEST_CASE("a wrong or unsupported property is refused with its name and line", "
                "dotransactions=false", "insertstart=5", "insertcount=5", "fieldlengthdistribution=histogram",
                "requestdistribution=normal", "deleteproportion=0.1", "zipfianconstant=0.5", "readproportion=-1",
                "readproportion=nan", "readproportion=0,5", "readproportion=", "recordcount=0", "recordcount=10 # few",
-               "threadcount=257", "fieldlength=7000000", "minscanlength=1001", "writeallfields=yes");
+               "threadcount=2049", "fieldlength=7000000", "minscanlength=1001", "writeallfields=yes");
   CHECK_THROWS_WITH(options_of_file("fieldcount=\\\r\n10\r\n" + line), Catch::Contains("file:3: " + line + ": "));
 }
 
@@ -221,6 +223,59 @@ TEST_CASE("records have distinct values, and keys in the file's insert order", "
   CHECK((keys[7] == "p/0007") == is_ordered);
   CHECK(std::set(keys.begin(), keys.end()).size() == keys.size());
   CHECK(std::ranges::count(values, 1000U, [](std::string_view value) { return value.size(); }) == 3000);
+}
+
+TEST_CASE("YCSB's own options override its properties, and values that look like them stay text", "[bench]") {
+  const bench_options options = options_of_command(
+      "bench -p recordcount=5 -p threadcount=2 -threads 840 -target 7 --label -s --title -threads -s");
+  CHECK(options.clients == 840);
+  CHECK(options.rates == std::vector<std::uint64_t>{7});
+  CHECK(options.prints_progress);
+  CHECK(options.label + ' ' + options.title == "-s -threads");
+  CHECK(options_of_command("bench -p recordcount=5 -p target=9 -target 0").rates.empty());
+}
+
+TEST_CASE("the options of go-ycsb that mean something else here are refused with the right name", "[bench]") {
+  CHECK_THROWS_WITH(options_of_command("bench -p recordcount=5 --threads 64"), Catch::Contains("raise --clients"));
+  CHECK_THROWS_WITH(options_of_command("bench --target 1000"), Catch::Contains("use --rate"));
+}
+
+TEST_CASE("a load that exceeds the memory of either side is refused", "[bench]") {
+  const memory_limit gibibyte{std::uint64_t{1} << 30U, "ulimit -d"};
+  CHECK_NOTHROW(require_memory(options_of_command("bench --workload a --value-size 1M --depth 16"), gibibyte));
+  CHECK_THROWS_WITH(require_memory(options_of_command("bench --workload a --value-size 1M --depth 64"), gibibyte),
+                    Catch::Contains("1024 MiB (ulimit -d): lower --value-size, --clients or --depth"));
+  CHECK_THROWS(require_memory(options_of_command("bench --workload e --value-size 1M"), gibibyte));
+
+  target_limits limits;
+  limits.limit_room(5 << 20, 3 << 20, "maxmemory");
+  CHECK_NOTHROW(require_room(options_of_command("bench --objects 2000 --value-size 1000"), limits));
+  CHECK_THROWS_WITH(require_room(options_of_command("bench --objects 2100 --value-size 1000"), limits),
+                    Catch::Contains("room for 2 MiB: lower --objects or --value-size, or raise maxmemory"));
+  CHECK_THROWS(require_room(options_of_command("bench --objects 1 --workload insert=100 --operations 99999"), limits));
+}
+
+TEST_CASE("the threads of a run insert distinct objects, and read only acknowledged ones", "[bench]") {
+  request_source one{parse_workload("d"), 1, 1};
+  request_source other = one.fork(2);
+  const auto next_insert = [](request_source& of) {
+    for (;;) {
+      if (const request next = of.next(); next.what == operation::insert) return next.object;
+    }
+  };
+  const auto newest_read = [](request_source& of) {
+    std::uint64_t newest = 0;
+    for (int i = 0; i < 100; ++i) {
+      if (const request next = of.next(); next.what == operation::read) newest = std::max(newest, next.object);
+    }
+    return newest;
+  };
+  CHECK(next_insert(one) == 1);
+  CHECK(next_insert(other) == 2);
+  other.inserted(2);
+  CHECK(newest_read(other) == 0);
+  one.inserted(1);
+  CHECK(newest_read(other) == 2);
 }
 
 }  // namespace tool::bench

@@ -59,6 +59,7 @@ add_library(artillery_command STATIC
   config/agent_file.cpp
   bench/cli/caveats.cpp
   bench/cli/chain_lookup.cpp
+  bench/cli/preconditions.cpp
   bench/cli/property_reader.cpp
   bench/cli/result_rows.cpp
   bench/cli/run.cpp

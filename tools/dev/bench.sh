@@ -43,6 +43,7 @@ need_for_bench() {
     need_valkey || say "dev: Valkey is missing, so the peer is Debian's Redis"
   elif [[ "$1" == scale && " $* " != *" --no-peers "* ]]; then
     need_storage_peers || fail "Redis and etcd are missing; see above. --no-peers does without them"
+    need_valkey || say "dev: Valkey is missing, so the peer is Debian's Redis"
   fi
   [[ " $* " == *" --peers "* ]] || return 0
   case "$1" in

@@ -31,6 +31,13 @@ measure_published() {
   ((${#failed[@]} == 0)) || fail "nothing was published, since these failed: ${failed[*]}. Run it again to repeat only them"
 }
 
+# All published benchmarks keep their files in /var/tmp.
+use_disk() {
+  export TMPDIR=/var/tmp
+  [[ ! "$(stat -f -c %T "$TMPDIR")" =~ ^(tmpfs|ramfs)$ ]] ||
+    fail "$TMPDIR is in memory, where fsync does nothing: mount a disk there"
+}
+
 publish_benchmarks() {
   local commit folder lines repeated
   commit="$(bench_commit)"
@@ -39,6 +46,7 @@ publish_benchmarks() {
   mapfile -t lines < <(grep -vE '^\s*(#|$)' bench/published/run.txt)
   repeated="$(printf '%s\n' "${lines[@]}" | awk 'seen[$1]++ { print $1 }')"
   [[ -z "$repeated" ]] || fail "bench/published/run.txt has several lines for: $repeated"
+  use_disk
   build_benchmarks "${lines[@]#* }"
   [[ "$(bench_optimization)" == -O2 ]] ||
     fail "build/release uses '$(bench_optimization)', not plain -O2: unset CXXFLAGS, and run ./dev clean release"

@@ -11,6 +11,8 @@
 namespace results {
 namespace {
 
+constexpr const char* remedy = ". Unless that is what you compare, repeat one of the runs.";
+
 /// Takes the mean of two middle values. Either one alone would favour a system.
 std::optional<double> middle_of(const std::vector<double>& sorted) {
   if (sorted.empty()) return std::nullopt;
@@ -40,9 +42,13 @@ named_texts settings_of(const series& one) {
   return all;
 }
 
+named_texts claims_of(const series& one) {
+  return {{"version", one.facts().version}, {"guarantees", one.facts().guarantees}};
+}
+
 /// What must be equal for the rounds of a series.
 auto conditions_of(const series& one) {
-  return std::tuple{one.facts().version, one.facts().guarantees, settings_of(one), build_and_machine(*one.file)};
+  return std::tuple{claims_of(one), settings_of(one), build_and_machine(*one.file)};
 }
 
 bool is_same_run(const series& one, const series& other, bool merges_files) {
@@ -77,13 +83,16 @@ void add_round(comparison& to, const series& round, bool merges_files) {
 
 /// Adds the file to the label of each system that a measure has from several files. It does so in the whole group, so
 /// that a label means the same at all points of a curve.
-void label_by_file(group& table, bool merges_files) {
+void label_by_file(group& table, bool merges_files, std::set<std::string>& warnings) {
   std::map<std::pair<std::string, std::string>, const series*> firsts;
   std::set<std::string> ambiguous;
   for (const comparison& measure : table.measures) {
     for (const series& one : measure.systems) {
       const series& first = *firsts.try_emplace({one.facts().measure, one.label}, &one).first->second;
-      if (first.file != one.file && !is_same_run(first, one, merges_files)) ambiguous.insert(one.label);
+      if (first.file == one.file || is_same_run(first, one, merges_files)) continue;
+      ambiguous.insert(one.label);
+      if (const std::string unlike = differences(claims_of(first), claims_of(one)); !unlike.empty())
+        warnings.insert(first.file->name + " and " + one.file->name + " differ in " + unlike + remedy);
     }
   }
   std::map<std::string, std::vector<const series*>> runs;
@@ -113,8 +122,25 @@ void mark_unlike(group& table, std::set<std::string>& warnings) {
         one.label += " #" + std::to_string(count);
       }
       if (const std::string unlike = differences(settings_of(first), settings_of(one)); !unlike.empty())
-        warnings.insert(table.name + ": " + first.label + " and " + one.label + " differ in " + unlike + '.');
+        warnings.insert(table.name + ": " + first.label + " and " + one.label + " differ in " + unlike + remedy);
     }
+  }
+}
+
+/// Warns of each run that began while an earlier one still measured.
+void warn_of_overlaps(const std::vector<result_file>& files, std::vector<std::string>& warnings) {
+  std::multimap<double, std::pair<double, std::string>> by_start;
+  for (const result_file& file : files) {
+    if (const auto span = file.content.context.measured)
+      by_start.emplace(span->from, std::pair{span->until, file.name});
+  }
+  const std::pair<double, std::string>* latest = nullptr;
+  for (const auto& [from, run] : by_start) {
+    if (latest != nullptr && from < latest->first)
+      warnings.push_back(latest->second + " and " + run.second +
+                         " overlap in time. If they shared servers or CPUs, each shows only a part of the throughput, "
+                         "and no report adds them up: repeat them one at a time, with --threads for more load.");
+    if (latest == nullptr || run.first > latest->first) latest = &run;
   }
 }
 
@@ -125,9 +151,12 @@ std::vector<std::string> warnings_about(const std::vector<result_file>& files) {
       found.push_back(file.name + " is incomplete: " + file.content.context.error);
     if (file.content.context.optimization == "-O0")
       found.push_back(file.name + " comes from a build without optimization: measure a Release build.");
+    if (has_no_disk(file.content.context))
+      found.push_back(file.name + " kept its files in memory, so no write was durable: measure on a disk.");
     if (const auto unlike = differences(build_and_machine(files.front()), build_and_machine(file)); !unlike.empty())
-      found.push_back(files.front().name + " and " + file.name + " differ in " + unlike + '.');
+      found.push_back(files.front().name + " and " + file.name + " differ in " + unlike + remedy);
   }
+  warn_of_overlaps(files, found);
   return found;
 }
 
@@ -191,29 +220,36 @@ compared_files compare(const std::vector<result_file>& files, bool merges_files)
   }
   std::set<std::string> warnings;
   for (group& table : made.groups) {
-    label_by_file(table, merges_files);
+    label_by_file(table, merges_files, warnings);
     mark_unlike(table, warnings);
   }
   made.warnings.insert(made.warnings.end(), warnings.begin(), warnings.end());
   return made;
 }
 
-std::vector<double> ratios(const series& of, const series& to) {
-  std::vector<double> found;
-  const std::optional<double> their_median = to.median();
-  if (!their_median) return found;
-  const bool are_paired = of.file == to.file && of.rounds.size() == to.rounds.size();
-  for (std::size_t i = 0; i < of.rounds.size(); ++i) {
-    if (!of.rounds[i]->error.empty()) continue;
-    const bool has_partner = are_paired && to.rounds[i]->error.empty();
-    found.push_back(quotient(of.rounds[i]->value, has_partner ? to.rounds[i]->value : *their_median));
-  }
-  std::sort(found.begin(), found.end());
-  return found;
+std::optional<double> ratio(const series& of, const series& to) {
+  const std::optional<double> ours = of.median();
+  const std::optional<double> theirs = to.median();
+  if (!ours || !theirs) return std::nullopt;
+  return quotient(as_printed(*ours, of.facts().unit), as_printed(*theirs, to.facts().unit));
 }
 
-std::optional<double> ratio(const series& of, const series& to) {
-  return middle_of(ratios(of, to));
+std::optional<ratio_range> range_of_ratios(const series& of, const series& to) {
+  const std::vector<double> ours = of.values();
+  const std::vector<double> theirs = to.values();
+  if (ours.empty() || theirs.empty()) return std::nullopt;
+  const std::size_t count = of.rounds.size();
+  const bool are_paired =
+      of.file == to.file && to.rounds.size() == count && ours.size() == count && theirs.size() == count;
+  if (!are_paired) return ratio_range{quotient(ours.front(), theirs.back()), quotient(ours.back(), theirs.front())};
+  std::vector<double> each(count);
+  for (std::size_t i = 0; i < count; ++i) each[i] = quotient(of.rounds[i]->value, to.rounds[i]->value);
+  return ratio_range{std::ranges::min(each), std::ranges::max(each)};
+}
+
+bool has_no_disk(const run_context& context) {
+  const auto found = context.settings.find("file_system");
+  return found != context.settings.end() && (found->second == "tmpfs" || found->second == "ramfs");
 }
 
 }  // namespace results

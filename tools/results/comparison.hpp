@@ -59,10 +59,22 @@ inline constexpr std::size_t systems_max = 64;
 /// conditions are equal. Throws `std::runtime_error` if a measure has more than `systems_max` series.
 [[nodiscard]] compared_files compare(const std::vector<result_file>& files, bool merges_files = false);
 
-/// Divides round by round, since the speed of a machine varies less within a round. If the rounds do not correspond,
-/// divides each by the median of `to`. The result is in ascending order.
-[[nodiscard]] std::vector<double> ratios(const series& of, const series& to);
-/// The median of `ratios`.
+/// The quotient of the two medians, as reports print them.
 [[nodiscard]] std::optional<double> ratio(const series& of, const series& to);
+
+struct ratio_range {
+  double least = 0;
+  double most = 0;
+
+  /// Whether the range includes 1, as reports print it.
+  [[nodiscard]] bool is_tie() const noexcept { return least < 1.005 && most >= 0.995; }
+};
+
+/// Divides round by round, since the speed of a machine varies less within a round. If the rounds do not correspond,
+/// divides the extremes.
+[[nodiscard]] std::optional<ratio_range> range_of_ratios(const series& of, const series& to);
+
+/// Whether a run kept its files in memory, where fsync does nothing.
+[[nodiscard]] bool has_no_disk(const run_context& context);
 
 }  // namespace results

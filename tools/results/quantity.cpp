@@ -4,6 +4,7 @@
 #include <array>
 #include <cmath>
 #include <cstdio>
+#include <cstdlib>
 #include <utility>
 
 namespace results {
@@ -25,6 +26,17 @@ std::string with_decimals_at_most(double value, int decimals) {
   return text;
 }
 
+/// Gives three significant digits, and all of a whole number.
+int decimals_for(double positive) {
+  return static_cast<int>(std::clamp(2 - std::floor(std::log10(positive)), 0.0, 12.0));
+}
+
+/// Returns the largest unit of which a time has at least one.
+const std::pair<std::string_view, double>& unit_for(double nanoseconds) {
+  return *std::find_if(time_units.begin(), time_units.end() - 1,
+                       [&](const auto& unit) { return std::abs(nanoseconds) >= unit.second; });
+}
+
 }  // namespace
 
 std::optional<double> nanoseconds_in(std::string_view unit) {
@@ -37,8 +49,7 @@ std::optional<double> nanoseconds_in(std::string_view unit) {
 std::string number_text(double value) {
   if (value == 0) return "0";
   if (value < 0) return '-' + number_text(-value);
-  const double decimals = std::clamp(2 - std::floor(std::log10(value)), 0.0, 12.0);
-  std::string text = with_decimals_at_most(value, static_cast<int>(decimals));
+  std::string text = with_decimals_at_most(value, decimals_for(value));
   for (std::size_t end = std::min(text.find('.'), text.size()); end > 3; end -= 3) text.insert(end - 3, ",");
   return text;
 }
@@ -46,12 +57,19 @@ std::string number_text(double value) {
 std::string quantity_text(double value, const std::string& unit) {
   if (const auto factor = nanoseconds_in(unit)) {
     if (value == 0) return "0";
-    for (const auto& [name, length] : time_units) {
-      if (std::abs(value) * *factor >= length || name == "ns")
-        return number_text(value * *factor / length) + ' ' + std::string{name};
-    }
+    const auto& [name, length] = unit_for(value * *factor);
+    return number_text(value * *factor / length) + ' ' + std::string{name};
   }
   return number_text(value) + (unit.empty() || unit.starts_with('/') ? "" : " ") + unit;
+}
+
+double as_printed(double value, const std::string& unit) {
+  if (value == 0) return 0;
+  const std::optional<double> factor = nanoseconds_in(unit);
+  const double length = factor ? unit_for(value * *factor).second : 1;
+  const double shown = value * factor.value_or(1) / length;
+  return std::strtod(with_decimals(shown, decimals_for(std::abs(shown))).c_str(), nullptr) * length /
+         factor.value_or(1);
 }
 
 std::string ratio_text(std::optional<double> ratio) {

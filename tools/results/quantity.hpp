@@ -21,4 +21,7 @@ namespace results {
 /// Returns "min", "p50", "p99.9" or "max".
 [[nodiscard]] std::string percentile_name(double percent);
 
+/// Returns the value that a reader of `quantity_text` sees, in the same unit.
+[[nodiscard]] double as_printed(double value, const std::string& unit);
+
 }  // namespace results

@@ -12,4 +12,11 @@ std::map<double, double> percentiles_of(const std::vector<double>& samples) {
   return found;
 }
 
+std::vector<std::vector<double>> split_into_rounds(const std::vector<double>& samples) {
+  constexpr std::size_t count = 5;
+  std::vector<std::vector<double>> rounds(samples.size() < count ? 1 : count);
+  for (std::size_t i = 0; i < samples.size(); ++i) rounds[i * rounds.size() / samples.size()].push_back(samples[i]);
+  return rounds;
+}
+
 }  // namespace results

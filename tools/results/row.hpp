@@ -52,4 +52,7 @@ struct row {
 /// Returns the usual percentiles of the samples, by nearest rank, for `row::percentiles`.
 [[nodiscard]] std::map<double, double> percentiles_of(const std::vector<double>& samples);
 
+/// Splits samples into five rounds, in their order. Fewer than five samples are one round.
+[[nodiscard]] std::vector<std::vector<double>> split_into_rounds(const std::vector<double>& samples);
+
 }  // namespace results

@@ -1,11 +1,18 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "results/row.hpp"
 
 namespace results {
+
+/// In seconds since 1970.
+struct time_span {
+  double from = 0;
+  double until = 0;
+};
 
 /// What a reader needs in order to judge a run and to repeat it. An empty text means "unknown".
 struct run_context {
@@ -18,6 +25,7 @@ struct run_context {
   std::string optimization = {};
   named_texts settings = {};  ///< those that apply to all rows
   std::string error = {};     ///< why the run is incomplete
+  std::optional<time_span> measured = {};
 };
 
 /// The content of one result file.

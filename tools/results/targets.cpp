@@ -14,12 +14,15 @@ verdict judge(const target& wanted, const series& of, const series* other) {
   if (other) text += ' ' + other->label;
   if (wanted.in_every_round) text += " in every round";
 
-  std::vector<double> judged = other ? ratios(of, *other) : of.values();
-  if (judged.empty() || (wanted.in_every_round && judged.size() < of.rounds.size()))
+  const std::vector<double> values = of.values();
+  if (values.empty() || (other && !other->median()) || (wanted.in_every_round && values.size() < of.rounds.size()))
     return {text + ": MISSED (incomplete)", false};
-  if (!wanted.in_every_round) judged = {*(other ? ratio(of, *other) : of.median())};
+  std::vector<double> judged{(other ? ratio(of, *other) : of.median()).value_or(0)};
+  if (wanted.in_every_round) judged = values;
+  if (const auto range = other && wanted.in_every_round ? range_of_ratios(of, *other) : std::nullopt)
+    judged = {range->least, range->most};
   // Zero is at most any multiple of zero, although their ratio counts as 1.
-  const bool is_zero = other && (wanted.in_every_round ? of.values().back() : *of.median()) == 0;
+  const bool is_zero = other && (wanted.in_every_round ? values.back() : of.median()) == 0;
   for (const double value : {judged.front(), judged.back()}) {
     if (value < wanted.at_least.value_or(value) || (value > wanted.at_most.value_or(value) && !is_zero))
       return {text + ": MISSED" + (shown(value).empty() ? "" : " (" + shown(value) + ')'), false};

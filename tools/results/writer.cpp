@@ -93,6 +93,7 @@ written_json json_of(const run_context& context) {
   put_unless_default(made, "optimization", context.optimization);
   put_unless_default(made, "settings", context.settings);
   put_unless_default(made, "error_message", context.error);
+  if (context.measured) made["measured"] = {{"from", context.measured->from}, {"until", context.measured->until}};
   return made;
 }
 

@@ -58,13 +58,17 @@ std::vector<results::row> rows_of(const std::vector<sample>& samples) {
       results::row made{.group = "Discovery",
                         .measure = wanted.text,
                         .system = std::string{to_string(of)},
-                        .value = wanted.figure(values),
                         .unit = wanted.unit,
                         .better = results::lower,
                         .is_floor = of == product::floor};
       if (of == product::ours && wanted.at_most) made.targets = {{.at_most = wanted.at_most}};
-      if (wanted.figure == median) made.percentiles = results::percentiles_of(values);
-      rows.push_back(std::move(made));
+      const bool is_median = wanted.figure == median;
+      for (const std::vector<double>& round :
+           is_median ? results::split_into_rounds(values) : std::vector<std::vector<double>>{values}) {
+        made.value = wanted.figure(round);
+        if (is_median) made.percentiles = results::percentiles_of(round);
+        rows.push_back(made);
+      }
     }
   }
   return rows;

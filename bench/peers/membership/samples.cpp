@@ -40,8 +40,8 @@ constexpr std::array wishes{
     wish{measure::payload, statistic::mean, "UDP payload per second of an idle node", "bytes", kind::at_most, 83.0},
     wish{measure::event, statistic::median, "Median time for an event to reach all nodes", "ms", kind::at_most, 50.0},
     wish{measure::event, statistic::worst, "Longest time for an event to reach all nodes", "ms"},
-    wish{measure::event_datagrams, statistic::mean, "Datagrams per event and node", ""},
-    wish{measure::event_bytes, statistic::mean, "UDP payload per event and node", "bytes"},
+    wish{measure::event_datagrams, statistic::median, "Datagrams per event and node", ""},
+    wish{measure::event_bytes, statistic::median, "UDP payload per event and node", "bytes"},
     wish{measure::late, statistic::sum, "Events that took more than 5 s", ""},
     wish{measure::missed, statistic::sum, "Events that missed a node", "", kind::at_most, 0.0},
     wish{measure::event_under_loss, statistic::median, "Median time for an event to reach all nodes, 10 % loss", "ms"},
@@ -120,12 +120,16 @@ void add_rows(std::vector<results::row>& rows, const std::vector<sample>& sample
     results::row made{.group = "Membership",
                       .measure = std::string{wanted.text} + ", " + std::to_string(nodes) + " nodes",
                       .system = system_of(of),
-                      .value = figure_of(values, wanted.how),
                       .unit = wanted.unit,
                       .better = results::lower};
     if (of == library::ours) made.targets = targets_of(samples, wanted, nodes);
-    if (wanted.how == statistic::median) made.percentiles = results::percentiles_of(values);
-    rows.push_back(std::move(made));
+    const bool is_median = wanted.how == statistic::median;
+    for (const std::vector<double>& round :
+         is_median ? results::split_into_rounds(values) : std::vector<std::vector<double>>{values}) {
+      made.value = figure_of(round, wanted.how);
+      if (is_median) made.percentiles = results::percentiles_of(round);
+      rows.push_back(made);
+    }
   }
 }
 

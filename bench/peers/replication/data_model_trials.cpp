@@ -122,7 +122,8 @@ void watches(trial_context& trial) {
     if (systems.etcd) add(systems.etcd->under(writes), etcd_clients(systems.etcd->ports(), watching), resumable);
     run_in_sequence(trial.at, trial.plan, {}, all);
     trial.add_rates(
-        {data_model, "Changes delivered", "1,000 watchers, written " + std::to_string(burst) + " at a time"}, all);
+        {data_model, "Changes delivered", "1,000 watchers, written " + std::to_string(burst) + " at a time", writes},
+        all);
   }
 }
 
@@ -130,10 +131,10 @@ void expiry(trial_context& trial) {
   // Objects must expire as fast as they are written during a measurement, and be gone before the next one.
   constexpr load with{.clients = 64, .warm_up = object_lifetime + std::chrono::milliseconds{600}};
   const lineup systems{trial, durability::memory};
-  std::vector<contender> all =
-      all_under(systems, {.kind = operation::expiring_write, .keys = 100'000'000, .position = workload{}.keys});
+  constexpr workload expiring{.kind = operation::expiring_write, .keys = 100'000'000, .position = workload{}.keys};
+  std::vector<contender> all = all_under(systems, expiring);
   run_in_sequence(trial.at, trial.plan, with, all);
-  trial.add_rates({data_model, "Writes of expiring objects", with.text()}, all);
+  trial.add_rates({data_model, "Writes of expiring objects", with.text(), expiring}, all);
 }
 
 }  // namespace peers::storage

@@ -42,7 +42,7 @@ void strong_reads(trial_context& trial) {
   const constant_servers floor{trial.at, 1};
   const target_list for_one{{.at_least = 0.85, .of = systems.redis_name()}};
   const target_list for_many{{.at_least = 0.97, .of = floor.reads().row.system}, {.at_least = 10, .of = "etcd"}};
-  for (const load& with : {load{1}, load{16}, load{64}}) {
+  for (const load& with : trial.among({load{1}, load{16}, load{64}})) {
     const bool is_one = with.clients == 1;
     std::vector<contender> all;
     for (const artillery_servers& chain : systems.chains) {
@@ -51,7 +51,7 @@ void strong_reads(trial_context& trial) {
       if (!is_one) all.push_back(chain.under(reads, client_use::shared));
     }
     systems.add_peers(all, reads);
-    all.push_back(floor.reads());
+    if (trial.with_floors) all.push_back(floor.reads());
     take_turns(trial.at, trial.plan, with, all);
     trial.add_rates({"Reads", "Strong reads", with.text()}, all);
   }
@@ -64,7 +64,7 @@ void pipelined_reads(trial_context& trial) {
   for (const artillery_servers& chain : systems.chains)
     all.push_back(with_targets(chain.at_redis_port(reads), {{.at_least = 1.5, .of = systems.redis_name()}}));
   systems.add_peers(all, reads);
-  all.push_back(floor.reads());
+  if (trial.with_floors) all.push_back(floor.reads());
   take_turns(trial.at, trial.plan, pipelined, all);
   trial.add_rates({"Reads", "Strong reads", pipelined.text()}, all);
 }
@@ -78,7 +78,7 @@ void reads_at_all_replicas(trial_context& trial) {
     for (const artillery_servers& chain : systems.chains)
       all.push_back(with_targets(chain.at_redis_port(reads, chain.redis_ports()), targets));
     systems.add_peers(all, reads);
-    all.push_back(floor.reads());
+    if (trial.with_floors) all.push_back(floor.reads());
     take_turns(trial.at, trial.plan, with, all);
     trial.add_rates({"Reads", "Strong reads", with.text() + " spread over the agents"}, all);
   }
@@ -89,7 +89,7 @@ void replicated_writes(trial_context& trial) {
   const bare_chain floor{trial.at, "memory"};
   const target_list for_one{{.at_least = 1, .of = systems.redis_name()}};
   const target_list for_many{{.at_least = 10, .of = "etcd"}};
-  for (const load& with : {load{1}, load{16}, load{64}}) {
+  for (const load& with : trial.among({load{1}, load{16}, load{64}})) {
     const bool is_one = with.clients == 1;
     std::vector<contender> all;
     for (const artillery_servers& chain : systems.chains) {
@@ -97,7 +97,7 @@ void replicated_writes(trial_context& trial) {
       all.push_back(with_targets(chain.at_redis_port({}), is_one ? target_list{} : for_many));
     }
     systems.add_peers(all, {});
-    all.push_back(floor.writes(with));
+    if (trial.with_floors) all.push_back(floor.writes(with));
     take_turns(trial.at, trial.plan, with, all);
     trial.add_rates({"In-memory writes", "In-memory writes", with.text()}, all);
   }
@@ -110,7 +110,7 @@ void pipelined_writes(trial_context& trial) {
   for (const artillery_servers& chain : systems.chains)
     all.push_back(with_targets(chain.at_redis_port({}), {{.at_least = 0.8, .of = systems.redis_name()}}));
   if (systems.redis) all.push_back(systems.redis->without_wait({}));
-  all.push_back(floor.writes(pipelined));
+  if (trial.with_floors) all.push_back(floor.writes(pipelined));
   take_turns(trial.at, trial.plan, pipelined, all);
   trial.add_rates({"In-memory writes", "In-memory writes", pipelined.text()}, all,
                   results::target{.at_most = 1, .of = systems.redis_name()});
@@ -128,8 +128,9 @@ void writes_of_one_key(trial_context& trial) {
       all.push_back(with_targets(writers(chain, {.keys = 1}), {{.at_least = 0.7, .of = baseline}}));
     all.push_back(as_baseline(writers(systems.chains.front(), {}), baseline));
     take_turns(trial.at, trial.plan, pipelined, all);
-    trial.add_rates({"One hot key", "Writes of one key", pipelined.text() + (at_redis_port ? ", Redis port" : "")},
-                    all);
+    trial.add_rates(
+        {"One hot key", "Writes of one key", pipelined.text() + (at_redis_port ? ", Redis port" : ""), {.keys = 1}},
+        all);
   }
 }
 
@@ -141,13 +142,14 @@ void large_writes(trial_context& trial) {
   for (const artillery_servers& chain : systems.chains) all.push_back(chain.under(large));
   all.push_back(bare_relay(large.value_size, with.depth));
   take_turns(trial.at, trial.plan, with, all);
-  trial.add_rates({"Large values", "Writes of 1 MiB", with.text()}, all);
+  trial.add_rates({"Large values", "Writes of 1 MiB", with.text(), large}, all);
 }
 
 void memory_per_object(trial_context& trial) {
   const auto measure = [&trial](contender server, std::uint16_t port) {
-    server.row.guarantees = "one server, in memory";
-    server.row.settings = {{"objects", std::to_string(trial.objects)}};
+    server.row.guarantees = "One server, without a log.";
+    server.row.settings = {{"objects", std::to_string(trial.objects)},
+                           {"value_bytes", std::to_string(workload{}.value_size)}};
     trial.add({.group = "Memory per object",
                .measure = "Memory per object beyond key and value",
                .unit = "bytes",

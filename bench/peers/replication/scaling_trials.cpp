@@ -147,11 +147,12 @@ void read_capacity(trial_context& trial) {
       const limited_chain& chain = chains.emplace_back(trial, each, length);
       all.push_back(with_targets(chain.reads_at_all(), {{.at_least = 0.85 * length, .of = one_replica}}));
     }
-    all.push_back(
-        with_targets(chains.front().reads_at_tail(), {{.at_least = 0.85, .at_most = 1.15, .of = one_replica}}));
+    if (trial.with_floors)
+      all.push_back(
+          with_targets(chains.front().reads_at_tail(), {{.at_least = 0.85, .at_most = 1.15, .of = one_replica}}));
     all.push_back(as_baseline(single.reads_at_all(), one_replica));
     run_in_sequence(trial.at, trial.plan, limited_chain::saturation, all);
-    trial.add_rates({read_scaling, "Strong reads", limited(trial, length)}, all);
+    trial.add_rates({read_scaling, "Strong reads", limited(trial, length), hot_reads}, all);
   }
 }
 
@@ -163,7 +164,7 @@ void read_routing(trial_context& trial) {
   for (const load& with : {load{1, 512}, load{64}}) {
     std::vector all{three.agents().under(hot_reads), as_baseline(single.agents().under(hot_reads), one_replica)};
     run_in_sequence(trial.at, trial.plan, with, all);
-    trial.add_rates({read_scaling, "Strong reads", limited(trial, replicas) + ", " + with.text()}, all);
+    trial.add_rates({read_scaling, "Strong reads", limited(trial, replicas) + ", " + with.text(), hot_reads}, all);
   }
 }
 
@@ -181,7 +182,7 @@ void reads_during_writes(trial_context& trial) {
     run_in_sequence(trial.at, trial.plan, limited_chain::saturation, all);
     const std::string group = "Reads during writes, " + limited(trial, replicas);
     const std::string offered = std::to_string(rate) + " writes per second offered";
-    trial.add_rates({group, "Strong reads", offered}, all);
+    trial.add_rates({group, "Strong reads", offered, hot_reads}, all);
     const results::row achieved{.group = group, .measure = "Writes per second, " + offered, .unit = "ops/s"};
     for (const contender& each : all) trial.add(achieved, each, &measurement::background_per_second);
   }

@@ -27,8 +27,7 @@ artillery_servers::artillery_servers(const place& at, const build& program, std:
       mode_{mode},
       row_{.system = program.is_baseline ? "other build" : "artillery",
            .is_floor = program.is_baseline,
-           .guarantees = mode == durability::fsync ? "writes wait for fsync on all replicas"
-                                                   : "writes wait for all replicas, no fsync; linearizable reads"},
+           .guarantees = guarantees_text(count, count, mode, true)},
       directory_{at.new_directory()},
       agents_{program.path, directory_, at.interrupt} {
   const auto address_of = [ports = unused_ports(count)](std::size_t i) {

@@ -5,10 +5,12 @@
 #include <cmath>
 #include <cstdio>
 #include <filesystem>
+#include <fstream>
 #include <thread>
 
 #include "own_network.hpp"
 #include "processor_time.hpp"
+#include "results/quantity.hpp"
 #include "run_resources.hpp"
 #include "support/scratch_directory.hpp"
 
@@ -33,6 +35,12 @@ void add_options(CLI::App& app, command_line& given, const std::vector<named_tri
   settings& wanted = given.wanted;
   app.add_flag("--peers", wanted.with_peers, "Also measure etcd, and Valkey or Redis");
   app.add_option("--only", given.only, "Run only these trials")->delimiter(',')->check(CLI::IsMember(names));
+  app.add_option("--loads", wanted.loads, "In `reads` and `writes`, only these loads, as CLIENTSxDEPTH")
+      ->delimiter(',');
+  app.add_flag("--floors,!--no-floors", wanted.with_floors,
+               "Measure the floors of reads and writes, and reads at the tail only");
+  app.add_flag("--whole-rounds", wanted.plan.has_whole_rounds,
+               "Measure each round without a break, instead of in short turns");
   app.add_flag("--server-time", wanted.with_server_time, "Also report the servers' CPU time per operation");
   add_number("--rounds", wanted.plan.rounds, {1, 1000}, "Measurements of each system");
   add_number("--seconds", given.round_seconds, {0.1, 60.0}, "Time of each system in a round");
@@ -53,6 +61,25 @@ settings settings_of(const command_line& given) {
   if (!given.other.empty())
     made.builds.push_back({.path = std::filesystem::absolute(given.other), .is_baseline = true});
   return made;
+}
+
+/// Returns the type of the file system that holds this path: that of the last mount above it.
+std::string file_system_of(const std::string& path) {
+  const std::string folder = std::filesystem::canonical(path).string() + '/';
+  std::ifstream mounts{"/proc/self/mounts"};
+  std::string found = "unknown";
+  for (std::string device, place, type, rest; mounts >> device >> place >> type && std::getline(mounts, rest);) {
+    if (place == "/" || folder.starts_with(place + '/')) found = type;
+  }
+  return found;
+}
+
+results::named_texts recorded_settings(const command_line& given) {
+  results::named_texts all{{"seconds", results::number_text(given.round_seconds)},
+                           {"file_system", file_system_of(support::scratch_directory{}.path())}};
+  if (!given.wanted.plan.has_whole_rounds) all["turns"] = "short";
+  if (given.busy != 0) all["busy_threads"] = std::to_string(given.busy);
+  return all;
 }
 
 void spin(const std::stop_token& token) {
@@ -105,10 +132,7 @@ int run_benchmark(const std::string& name, const std::vector<named_trial>& trial
   add_options(app, given, trials);
   try {
     app.parse(count, words);
-    results::run run =
-        results::start_run(name, {{"rounds", std::to_string(given.wanted.plan.rounds)},
-                                  {"milliseconds per round", std::to_string(std::lround(1000 * given.round_seconds))},
-                                  {"busy threads", std::to_string(given.busy)}});
+    results::run run = results::start_run(name, recorded_settings(given));
     if (const std::string missing = own_network::missing(); missing.empty()) {
       run_trials(trials, given, run);
     } else {

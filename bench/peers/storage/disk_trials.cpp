@@ -60,16 +60,18 @@ void durable_writes(trial_context& trial) {
   const lineup systems{trial, durability::fsync};
   const bare_chain one_thread{trial.at, "sync"};
   const bare_chain two_threads{trial.at, "thread"};
-  for (const load& with : {load{1}, load{16}, load{64}, load{1, 64}}) {
+  for (const load& with : trial.among({load{1}, load{16}, load{64}, load{1, 64}})) {
     const std::size_t in_flight = with.clients * with.depth;
     std::vector<results::target> targets{{.at_least = 1, .of = systems.redis_name()}};
     if (in_flight > 1) targets.push_back({.at_least = 3, .of = "etcd"});
     std::vector<contender> all;
     for (const artillery_servers& chain : systems.chains) all.push_back(with_targets(chain.under({}), targets));
     systems.add_peers(all, {});
-    all.insert(all.end(), {append_and_fsync(trial.at, in_flight), one_thread.writes(with), two_threads.writes(with)});
+    if (trial.with_floors)
+      all.insert(all.end(), {append_and_fsync(trial.at, in_flight), one_thread.writes(with), two_threads.writes(with)});
     take_turns(trial.at, trial.plan, with, all);
-    all.erase(std::ranges::min_element(all.end() - 2, all.end(), {}, sum_of_rates));  // the slower bare chain
+    if (trial.with_floors)
+      all.erase(std::ranges::min_element(all.end() - 2, all.end(), {}, sum_of_rates));  // the slower bare chain
     trial.add_rates({"Durable writes", "Durable writes", with.text()}, all);
   }
 }
@@ -90,10 +92,14 @@ void restarts(trial_context& trial) {
   for (std::size_t round = 0; round < trial.plan.rounds; ++round) {
     for_each_server([&](auto& server) {
       results::row system = server.under({}).row;
-      system.guarantees = "one server; writes wait for fsync";
-      system.settings = {{"objects", std::to_string(trial.objects)}};
-      trial.add({.group = "Restart", .measure = "Objects loaded per second at a restart", .unit = "objects/s"}, system,
-                {static_cast<double>(trial.objects) / seconds(server.restart())});
+      system.guarantees = "One server, which logs each write with fsync.";
+      system.settings = {{"objects", std::to_string(trial.objects)},
+                         {"value_bytes", std::to_string(workload{}.value_size)}};
+      trial.add({.group = "Restart",
+                 .measure = "Time from a restart until the server answers",
+                 .unit = "s",
+                 .better = results::lower},
+                system, {seconds(server.restart())});
       server.wait_until_at_rest();
     });
   }

@@ -5,10 +5,7 @@
 namespace peers::storage {
 
 etcd_servers::etcd_servers(const place& at, durability mode)
-    : at_{at},
-      row_{.system = "etcd",
-           .guarantees = mode == durability::fsync ? "writes wait for fsync on 2 of 3 members"
-                                                   : "writes wait for 2 of 3 members, no fsync; linearizable reads"} {
+    : at_{at}, row_{.system = "etcd", .guarantees = guarantees_text(2, replicas, mode, true)} {
   const std::string program = first_program_of({PEERS_DIRECTORY "/storage-peers/usr/bin/etcd"});
   const auto url = [](std::uint16_t port) { return "http://127.0.0.1:" + std::to_string(port); };
   const port_list peer_ports = unused_ports(replicas);

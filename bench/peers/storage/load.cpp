@@ -4,6 +4,7 @@
 #include <asio/steady_timer.hpp>
 #include <deque>
 #include <memory>
+#include <random>
 
 #include "processor_time.hpp"
 
@@ -85,6 +86,7 @@ public:
                           .latencies = results::percentiles_of(sum_.latencies),
                           .server_time = microseconds_per_second * sum_.server_time / sum_.all_operations,
                           .generator_cpu = sum_.generator_time / sum_.time,
+                          .generator_wait = sum_.generator_wait / sum_.time,
                           .busiest_thread = busiest_thread_percent(sum_.threads_before, thread_seconds(of_.processes)),
                           .background_per_second = sum_.background / sum_.time});
   }
@@ -98,6 +100,7 @@ private:
     double background = 0;
     double time = 0;
     double generator_time = 0;
+    double generator_wait = 0;
     std::vector<double> latencies = {};
     // In the whole turns:
     double all_operations = 0;
@@ -110,15 +113,17 @@ private:
     if (began >= counted_from_) sum_.latencies.push_back(microseconds_per_second * seconds(clock::now() - began));
   }
 
-  /// The rate leaves out the first eighth of a turn. It has the replies that have waited, and the caches are cold.
+  /// The first milliseconds do not count. They have the replies that have waited, and the caches are cold.
   void run_clients(duration length) {
     const double servers_before = processor_seconds(of_.processes);
     counted_from_ = time_point::max();
-    loop_.run_for(length / 8);
+    loop_.run_for(std::min<duration>(length / 8, std::chrono::milliseconds{20}));
     counted_from_ = clock::now();
     const double operations_before = sum_.all_operations;
     const double generator_before = seconds_on(CLOCK_THREAD_CPUTIME_ID);
-    loop_.run_for(length - length / 8);
+    const double waited_before = run_queue_seconds();
+    loop_.run_for(length);
+    sum_.generator_wait += run_queue_seconds() - waited_before;
     sum_.generator_time += seconds_on(CLOCK_THREAD_CPUTIME_ID) - generator_before;
     sum_.time += seconds(clock::now() - counted_from_);
     sum_.operations += sum_.all_operations - operations_before;
@@ -152,10 +157,15 @@ std::string load::text() const {
 }
 
 void take_turns(const place& at, const schedule& plan, const load& with, std::vector<contender>& contenders) {
+  if (plan.has_whole_rounds) return run_in_sequence(at, plan, with, contenders);
   std::deque<turn_taker> all;
   for (contender& each : contenders) all.emplace_back(at, each, with);
+  // A contender's speed depends on the one before it, so the order must change.
+  std::vector<std::reference_wrapper<turn_taker>> order{all.begin(), all.end()};
+  std::minstd_rand random{std::random_device{}()};
   const auto take_one_turn_each = [&] {
-    for (turn_taker& each : all) each.take_turn(with.turn);
+    std::shuffle(order.begin(), order.end(), random);
+    for (turn_taker& each : order) each.take_turn(with.turn);
   };
   for (const time_point warm = clock::now() + with.warm_up; clock::now() < warm;) take_one_turn_each();
   for (std::size_t round = 0; round < plan.rounds; ++round) {
@@ -170,7 +180,7 @@ void run_in_sequence(const place& at, const schedule& plan, const load& with, st
     turn_taker taker{at, next, with};
     taker.warm_up(with.warm_up);
     taker.begin_round();
-    taker.take_turn(2 * plan.round);
+    taker.take_turn(plan.round);
     taker.end_round();
   };
   for (std::size_t round = 0; round < plan.rounds; ++round) {

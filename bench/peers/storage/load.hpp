@@ -30,7 +30,8 @@ struct load {
 
 struct schedule {
   std::size_t rounds = 5;
-  artillery::duration round = std::chrono::milliseconds{700};  ///< time of each contender in a round
+  artillery::duration round = std::chrono::seconds{1};  ///< measured time of each contender in a round
+  bool has_whole_rounds = false;  ///< otherwise a round consists of short turns, where the load allows that
 };
 
 /// The figures of one contender in one round.
@@ -39,6 +40,7 @@ struct measurement {
   std::map<double, double> latencies = {};  ///< percentiles, in microseconds
   double server_time = 0;                   ///< CPU microseconds of all servers per operation
   double generator_cpu = 0;                 ///< share of one CPU that the clients used
+  double generator_wait = 0;                ///< share of the time in which they waited for a CPU
   double busiest_thread = 0;                ///< its percentage of the CPU time of the two busiest server threads
   double background_per_second = 0;
 };
@@ -57,11 +59,12 @@ struct contender {
 };
 
 /// Measures the contenders in short turns, so that all meet the same changes in the speed of a shared host. The clients
-/// stay connected. Between their turns they read no replies, and so send nothing.
+/// stay connected. Between their turns they read no replies, and so send nothing. With `has_whole_rounds`, it calls
+/// `run_in_sequence` instead.
 void take_turns(const place& at, const schedule& plan, const load& with, std::vector<contender>& contenders);
 
 /// Measures the contenders one after another, for loads that cannot be suspended. Each measurement has new clients,
-/// takes twice `plan.round`, and is followed by a pause as long as the warm-up.
+/// and is followed by a pause as long as the warm-up.
 void run_in_sequence(const place& at, const schedule& plan, const load& with, std::vector<contender>& contenders);
 
 /// Runs a load until `goes_on` returns false, which is called every few milliseconds.

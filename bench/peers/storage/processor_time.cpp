@@ -56,6 +56,13 @@ double seconds_on(clockid_t which) {
   return static_cast<double>(used.tv_sec) + static_cast<double>(used.tv_nsec) / nanoseconds_per_second;
 }
 
+double run_queue_seconds() {
+  double running = 0;
+  double waiting = 0;
+  std::ifstream{"/proc/thread-self/schedstat"} >> running >> waiting;
+  return waiting / 1e9;
+}
+
 double processor_seconds(const std::vector<pid_t>& processes) {
   double sum = 0;
   for (const pid_t each : processes) {

@@ -18,6 +18,9 @@ namespace peers::storage {
 /// Reads a clock such as CLOCK_THREAD_CPUTIME_ID.
 [[nodiscard]] double seconds_on(clockid_t which);
 
+/// Returns how long this thread has waited for a CPU, or 0 if the kernel does not count that.
+[[nodiscard]] double run_queue_seconds();
+
 /// Processor time that these processes have used together.
 [[nodiscard]] double processor_seconds(const std::vector<pid_t>& processes);
 

@@ -37,9 +37,7 @@ redis_servers::redis_servers(const place& at, std::size_t count, durability mode
   const std::string program = find_redis();
   const bool is_durable = mode == durability::fsync;
   row_ = name_and_version(at, program);
-  row_.guarantees =
-      is_durable ? "writes wait for all replicas (WAIT), each with appendfsync always"
-                 : "writes wait for all replicas (WAIT), no fsync; reads at the primary can see unreplicated writes";
+  row_.guarantees = guarantees_text(count, count, mode, count == 1);
   for (const std::uint16_t port : ports_) {
     commands_.push_back({program, "--port", std::to_string(port), "--bind", loopback, "--dir", at.new_directory(),
                          "--appendonly", is_durable ? "yes" : "no", "--appendfsync", "always", "--save", "",
@@ -68,7 +66,7 @@ contender redis_servers::under(const workload& work) const {
 
 contender redis_servers::without_wait(const workload& work) const {
   contender made{row_, redis_clients({ports_.front()}, work), pids_of(running_)};
-  made.row.guarantees = "writes wait for no replica (asynchronous replication)";
+  made.row.guarantees = guarantees_text(1, ports_.size(), durability::memory, false);
   return made;
 }
 

@@ -14,6 +14,14 @@ namespace peers::storage {
 
 enum class durability : std::uint8_t { memory, fsync };
 
+/// Has the same words as `guarantees` in bench/clusters/rows.py.
+[[nodiscard]] inline std::string guarantees_text(std::size_t awaited, std::size_t servers, durability mode,
+                                                 bool is_linearizable) {
+  return "Writes wait for " + std::to_string(awaited) + " of " + std::to_string(servers) +
+         (mode == durability::fsync ? " servers, after fsync." : " servers, without fsync.") +
+         (is_linearizable ? " Reads are linearizable." : " Reads are not linearizable.");
+}
+
 /// An `artillery` command.
 struct build {
   std::string path;

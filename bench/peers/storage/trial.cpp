@@ -1,5 +1,7 @@
 #include "trial.hpp"
 
+#include <algorithm>
+#include <stdexcept>
 #include <utility>
 
 namespace peers::storage {
@@ -7,8 +9,19 @@ namespace {
 
 /// The clients run on one thread, which counts as saturated from this share of a CPU, as in `artillery bench`.
 constexpr double saturated_generator = 0.8;
+/// If it waits for a CPU for more than this share of the time, a lower share proves nothing.
+constexpr double starved_generator = 0.25;
 
 }  // namespace
+
+std::vector<load> settings::among(std::vector<load> all) const {
+  std::erase_if(all, [this](const load& each) {
+    return !loads.empty() &&
+           std::ranges::count(loads, std::to_string(each.clients) + 'x' + std::to_string(each.depth)) == 0;
+  });
+  if (all.empty()) throw std::runtime_error{"--loads names none of this trial's loads: expected some such as 1x1,64x1"};
+  return all;
+}
 
 void trial_context::add(const results::row& measure, results::row system, const std::vector<double>& rounds) {
   system.group = measure.group;
@@ -29,11 +42,14 @@ void trial_context::add_rates(const title& name, const std::vector<contender>& c
   for (const contender& each : contenders) {
     for (const measurement& round : each.rounds) {
       results::row row = each.row;
+      row.settings = {{"objects", std::to_string(name.data.keys)},
+                      {"value_bytes", std::to_string(name.data.value_size)}};
       if (each.clients) {
         row.percentiles = round.latencies;
         row.percentile_unit = "us";
         row.generator_cpu = round.generator_cpu;
-        row.generator_limited = round.generator_cpu >= saturated_generator;
+        const bool is_saturated = round.generator_cpu >= saturated_generator;
+        if (is_saturated || round.generator_wait <= starved_generator) row.generator_limited = is_saturated;
       }
       add(rate, row, {round.per_second});
     }

@@ -17,10 +17,15 @@ struct settings {
   schedule plan;
   std::vector<build> builds;  ///< ours, and perhaps a baseline
   bool with_peers = false;
+  bool with_floors = true;
   bool with_server_time = false;
+  std::vector<std::string> loads;  ///< such as `64x1`; empty: all
   std::size_t objects = 1'000'000;
   std::size_t overwrites = 10'000'000;
   unsigned cpu_percent = 10;
+
+  /// Returns those of a trial's loads that were asked for. Throws if there are none.
+  [[nodiscard]] std::vector<load> among(std::vector<load> all) const;
 };
 
 /// Names a load in the results: {"Reads", "Strong reads", "16 clients"} gives "Strong reads per second, 16 clients".
@@ -28,6 +33,7 @@ struct title {
   std::string group;
   std::string operations;
   std::string condition;
+  workload data = {};
 };
 
 /// The settings of one running trial, and its results.

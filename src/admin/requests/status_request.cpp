@@ -34,6 +34,15 @@ health_report with_outages(health_report known, const health_report& surveyed) {
   return known;
 }
 
+/// The limits at which this node's replicas refuse writes. 0 means that there is none.
+json memory_report(const node_config& config) {
+  // The budget does not count the objects of an engine.
+  const bool has_budget = config.memory && !config.objects;
+  return {{"objects_bytes", has_budget ? config.memory->used() : 0},
+          {"objects_bytes_max", has_budget ? config.memory->limits().objects_bytes_max : 0},
+          {"store_bytes_max", config.store_bytes_max}};
+}
+
 void handle_status(served_node& node, const std::string& socket, const std::function<bool()>& is_leaving,
                    const control::message& request, const reply_handler& done) {
   json reply = status_report(node);
@@ -42,6 +51,7 @@ void handle_status(served_node& node, const std::string& socket, const std::func
   reply["version"] = artillery::version_text;
   reply["socket"] = socket;
   reply["leaving"] = is_leaving();
+  reply["memory"] = memory_report(node.configuration());
   const auto counters = request.head.find("counters");
   if (counters != request.head.end() && *counters == true) reply["counters"] = counters_report(node);
   const artillery::chains::status known = artillery::chains::status_of(node);

@@ -7,9 +7,10 @@ artillery_test(peer_client_tests
 if(NOT ARTILLERY_PYTHON)
   return()
 endif()
-set(subjects redis redis_faults redis_cleanup redis_refusals redis_port)
+set(subjects redis redis_faults redis_cleanup redis_refusals redis_eviction redis_idle redis_threads redis_port
+  lost_agent full_agent)
 if(artillery_has_nghttp2)
-  list(APPEND subjects etcd etcd_faults wrong_servers)
+  list(APPEND subjects etcd etcd_faults etcd_learner etcd_streams wrong_servers)
 endif()
 foreach(subject IN LISTS subjects)
   add_test(NAME "tool: bench --target, ${subject}"

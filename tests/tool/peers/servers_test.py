@@ -1,9 +1,12 @@
 """Runs `artillery bench --target` against real servers. Arguments: subject, command, folder with Redis and etcd."""
 
+import contextlib
 import json
+import signal
 import socket
 import subprocess
 import sys
+import threading
 import time
 from pathlib import Path
 
@@ -37,6 +40,18 @@ def refuses(url: str, code: int, reason: str, *variables: str, **options: Word) 
     done = run("env", *variables, *command(url, **options), codes=[code])
     check(reason in done.stderr and not done.stdout, f"expected only '{reason}': {done.stdout}{done.stderr}")
     check("secret" not in done.stderr, "the error contains the password")
+
+
+def during_a_run(processes, words, action, code=0):
+    """Calls `action` once the measurement has begun. Returns the summary and the messages."""
+    name = f"load{time.monotonic_ns()}"
+    result = processes.folder / f"{name}.json"
+    with result.open("w") as output:
+        load = processes.start(name, *words, "--progress", stdout=output)
+    load.wait_until("the measurement begins", lambda: "measuring" in load.output())
+    action(load)
+    check(load.wait() == code, f"expected the exit code {code}: {load.output()}")
+    return json.loads(result.read_text()), load.output()
 
 
 def fails_without(victim: Process, url: str, reason: str, **options: Word) -> None:
@@ -129,6 +144,87 @@ def redis_refusals(processes: Processes) -> None:
     refuses(primary.url, FAILED, "Redis Cluster is not supported")
 
 
+def redis_eviction(processes):
+    primary = start_redis(processes).primary
+    primary.ask("SET foreign value", "CONFIG SET maxmemory 4mb")
+    too_much = {"objects": 8000, "value_size": 1000, "workload": "c"}
+    refuses(primary.url, FAILED, "raise the server's maxmemory", **too_much)
+    primary.ask("CONFIG SET maxmemory-policy allkeys-random")
+    refuses(primary.url, FAILED, "--allow-eviction", **too_much)
+    check(primary.ask("KEYS *") == ["foreign"], "a refused run has written")
+    row = json.loads(run(*command(primary.url, **too_much), "--allow-eviction").stdout)["benchmarks"][0]
+    check("has evicted" in row["note"] and "did not find" in row["note"], f"the evictions are not reported: {row}")
+
+    primary.ask("CONFIG SET maxmemory 0")
+    _, messages = during_a_run(processes, command(primary.url, workload="c", operations=10**8),
+                               lambda _: primary.ask("FLUSHALL"), FAILED)
+    check("missed a record" in messages, f"the cause is missing: {messages}")
+
+
+def redis_idle(processes):
+    """The connections for reads are idle while the load waits for a replica."""
+    primary, replica = start_redis(processes, 1).members
+    primary.ask("CONFIG SET timeout 2")
+    replica.popen.send_signal(signal.SIGSTOP)
+    load = processes.start("load", *command(primary.url, threads=2, timeout="60s"))
+    primary.wait_until("the load waits", lambda: "blocked_clients:0" not in primary.ask("INFO clients").split())
+    with socket.create_connection((primary.host, primary.port), 30) as idle:
+        check(idle.recv(1) == b"", "the server closes an idle connection")
+    replica.popen.send_signal(signal.SIGCONT)
+    check(load.wait() == 0, f"the run has failed: {load.output()}")
+
+
+def redis_threads(processes):
+    primary = start_redis(processes).primary
+    measures(primary.url, "Writes", clients=7, threads=3, distribution="latest", operations=3000)
+    check(measures(primary.url, "Writes", threads=2, rate=3000)["measurements"][0]["per_second"] < 3001, "too fast")
+    run("prlimit", "--nofile=256:2048", *command(primary.url, clients=840, threads=2))
+    summary, messages = during_a_run(processes, command(primary.url, threads=3, operations=10**8),
+                                     lambda load: load.popen.send_signal(signal.SIGHUP), FAILED)
+    check(f"deleting the keys that begin with {summary['prefix']}" in messages, f"the prefix is missing: {messages}")
+    check(primary.ask("DBSIZE") == 0, "keys remain")
+    prefix = json.loads(run(*command(primary.url, workload="c", threads=3), "--no-erase").stdout)["prefix"]
+    check(len(primary.ask(f"KEYS {prefix}*")) == 50, "the threads have not loaded each object")
+
+
+def lost_agent(processes):
+    """Both the library's clients and the Redis port report it, with many chains."""
+    cluster = Cluster(Agent(processes, name, ARTILLERY, ["--expect", 3, "--chains", 2, "--preset", "lan", "--redis",
+                                                         "127.0.0.1:0", "-o", "jsonl"]) for name in "abc")
+    cluster.start()
+    first = cluster.nodes[0]
+    first.run("can-stop", "--wait", "--timeout", "1m")
+    url = f"redis://127.0.0.1:{first.endpoint('redis')[1]}"
+    native = first.command("bench", "--workload=a", "--objects=10", "--clients=2", "--threads=2", "-o", "json")
+
+    def lose_one_during(load):
+        def lose_one(inner):
+            cluster.nodes[2].kill()
+            first.wait_until("the chains have two copies",
+                             lambda: all(chain["copies"] == 2 for chain in first.status()["chains"]["chains"]))
+            for each in (load, inner):
+                each.popen.send_signal(signal.SIGINT)
+
+        results.append(during_a_run(processes, [*native, "--rate=100", "--duration=1h"], lose_one, FAILED)[0])
+
+    results = []
+    results.append(during_a_run(processes, command(url, workload="a", rate=100, operations=10**8), lose_one_during,
+                                FAILED)[0])
+    results.append(json.loads(run(*native, "--operations=10").stdout))
+    for summary in results:
+        text = summary["system"]["guarantees"]
+        check([part["replicas"] for part in summary["parts"]] == [2] and "3" not in text, f"expected 2: {summary}")
+
+
+def full_agent(processes):
+    agent = Agent(processes, "a", ARTILLERY, ["--expect", 1, "--in-memory", "--memory-max", "1M"])
+    Cluster([agent]).start()
+    agent.run("status", "--wait")
+    refused = agent.run("bench", "--objects", 2000, "--value-size", 1000, codes=[FAILED])
+    check("raise the agents' --memory-max" in refused.stderr, f"the remedy is missing: {refused.stderr}")
+    agent.run("bench", "--objects", 200, "--value-size", 1000, "--operations", 10)
+
+
 def redis_port(processes: Processes) -> None:
     agent = Agent(processes, "a", ARTILLERY, ["--expect", 1, "--in-memory", "--redis", "127.0.0.1:0", "-o", "jsonl"])
     Cluster([agent]).start()
@@ -162,6 +258,60 @@ def etcd_faults(processes: Processes) -> None:
     for words in ("user add root:secret", "role add root", "user grant-role root root", "auth enable"):
         etcdctl(servers, *words.split())
     refuses(url, FAILED, "etcd requires authentication")
+
+
+def etcd_learner(processes):
+    servers, url = start_etcd(processes)
+    etcdctl(servers, "member", "add", "late", "--learner", f"--peer-urls=http://{own_host()}:{free_port()}")
+    check(measures(url, "the only voting member")["parts"][0]["replicas"] == 1, "a learner counts as a replica")
+
+
+def frames_of(link):
+    with link.makefile("rb") as stream, contextlib.suppress(OSError):
+        while len(head := stream.read(9)) == 9:
+            yield head[3], int.from_bytes(head[5:]), head + stream.read(int.from_bytes(head[:3]))
+
+
+def relay_with_goaway(client, address, goaways):
+    """Passes on ten streams of an HTTP/2 connection, and then announces its end, as proxies do."""
+    last_stream, headers, sending = 19, 1, threading.Lock()
+
+    def relay_replies():
+        for _, _, frame in frames_of(server):
+            with sending, contextlib.suppress(OSError):
+                client.sendall(frame)
+
+    with client, socket.create_connection(address) as server, contextlib.suppress(OSError):
+        threading.Thread(target=relay_replies, daemon=True).start()
+        server.sendall(client.recv(24, socket.MSG_WAITALL))
+        for kind, stream, frame in frames_of(client):
+            if stream <= last_stream:
+                server.sendall(frame)
+            elif kind == headers and stream == last_stream + 2:
+                goaways.append(stream)
+                with sending:
+                    client.sendall(b"\0\0\x08\x07\0\0\0\0\0" + last_stream.to_bytes(4) + bytes(4))
+        server.shutdown(socket.SHUT_RDWR)
+
+
+def etcd_streams(processes):
+    servers, url = start_etcd(processes, 1, "--max-concurrent-streams", 3)
+    measures(url, "Writes", depth=64)
+    member, goaways = servers.members[0], []
+
+    def accept():
+        with contextlib.suppress(OSError):
+            while True:
+                arguments = (proxy.accept()[0], (member.host, member.port), goaways)
+                threading.Thread(target=relay_with_goaway, args=arguments, daemon=True).start()
+
+    before = int(member.status()["header"]["revision"])
+    with socket.create_server((own_host(), 0)) as proxy:
+        threading.Thread(target=accept, daemon=True).start()
+        measures(f"etcd://{own_host()}:{proxy.getsockname()[1]}", "Writes", workload="update=100", depth=16)
+    check(len(goaways) > 10, "the connections were not ended")
+    # 50 objects are loaded and deleted.
+    check(int(member.status()["header"]["revision"]) - before == 400, "a write was lost, or applied twice")
 
 
 def wrong_servers(processes: Processes) -> None:

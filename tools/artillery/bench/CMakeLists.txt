@@ -4,6 +4,7 @@ add_library(artillery_load STATIC
   figures.cpp
   latencies.cpp
   load.cpp
+  load_thread.cpp
   phase.cpp
   properties.cpp
   record_source.cpp

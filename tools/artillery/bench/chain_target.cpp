@@ -108,7 +108,7 @@ public:
   chain_target(asio::io_context& io, chain_location at, replication::client_options options, chain_requests common)
       : io_{io}, at_{std::move(at)}, options_{std::move(options)}, common_{std::move(common)} {}
 
-  [[nodiscard]] std::unique_ptr<client> connect() override {
+  [[nodiscard]] std::unique_ptr<client> connect(std::uint64_t /*number*/) override {
     if (!at_.many) return start(clients_of_one_.emplace_back(io_.get_executor(), at_.chain, options_));
     artillery::chains::client_config many = *at_.many;
     many.log = options_.log;
@@ -117,24 +117,13 @@ public:
   }
 
   [[nodiscard]] system_description describe() const override {
-    const std::size_t replicas = at_.many ? at_.copies : view_.replicas.size();
-    const bool is_durable = at_.many ? at_.is_durable : view_.storage != replication::storage_mode::memory;
-    const std::string level = to_text(common_.level);
-    const std::string place{read_place_names.at(static_cast<std::size_t>(common_.read_at))};
-    return {.name = "artillery",
-            .version = at_.version,
-            .guarantees = "Writes are acknowledged by " +
-                          (replicas == 1 ? "the only replica" : "all " + std::to_string(replicas) + " replicas") +
-                          (is_durable ? " after fsync" : " from memory") + ". Reads are " +
-                          (level == "strong" ? "linearizable" : level) +
-                          (common_.read_at == read_place::any ? ", at any replica." : ", at the " + place + '.') +
-                          (at_.many ? " Chains: " + std::to_string(at_.many->count) + '.' : "") +
-                          (options_.keys ? " Traffic is encrypted." : ""),
-            .replicas = replicas,
-            .is_durable = is_durable,
-            .epoch = view_.epoch,
-            .chains = at_.many ? at_.many->count : 0};
+    if (at_.many) return describe(at_.state);
+    const std::size_t replicas = view_.replicas.size();
+    return describe({replicas, replicas, view_.storage != replication::storage_mode::memory, view_.epoch});
   }
+
+  [[nodiscard]] system_description survey() const override { return describe(at_.ask_state()); }
+  [[nodiscard]] target_limits limits() const override { return at_.limits; }
 
   bool refresh() override {
     const std::uint64_t before = view_.epoch;
@@ -156,6 +145,28 @@ public:
   }
 
 private:
+  [[nodiscard]] system_description describe(const chain_state& state) const {
+    const std::string count = std::to_string(state.replicas);
+    std::string writers = state.replicas == 1 ? "the only replica" : "all " + count + " replicas";
+    if (state.replicas != state.replicas_most) writers = "all replicas of their chain, at least " + count + ',';
+    const std::string level = to_text(common_.level);
+    const std::string place{read_place_names.at(static_cast<std::size_t>(common_.read_at))};
+    return {.name = "artillery",
+            .version = at_.version,
+            .guarantees = "Writes are acknowledged by " + writers +
+                          (state.is_durable ? " after fsync" : " from memory") + ". Reads are " +
+                          (level == "strong" ? "linearizable" : level) +
+                          (common_.read_at == read_place::any ? ", at any replica." : ", at the " + place + '.') +
+                          (at_.many ? " Chains: " + std::to_string(at_.many->count) + '.' : "") +
+                          (options_.keys ? " Traffic is encrypted." : ""),
+            .replicas = state.replicas,
+            .is_durable = state.is_durable,
+            .epoch = at_.many ? 0 : state.epoch_sum,
+            .chains = at_.many ? at_.many->count : 0,
+            .changes = state.epoch_sum,
+            .may_miss = level != "strong"};
+  }
+
   template <class Native>
   std::unique_ptr<client> start(Native& native) {
     native.async_run(asio::detached);

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -51,17 +52,36 @@ struct run_scope {
   std::size_t value_size_max = 0;
   artillery::duration timeout{};  ///< of one request
   artillery::bytes values{};      ///< each value is a part of this block, so a client can share it without a copy
+  std::uint64_t clients = 1;      ///< of all threads
 };
 
 /// The measured system, as the results describe it.
 struct system_description {
   std::string name;  ///< such as `Valkey`
   std::string version;
-  std::string guarantees;    ///< of writes and reads in this run, as one line for the reader
-  std::size_t replicas = 0;  ///< copies of each record, including that of a primary or leader
-  bool is_durable = false;   ///< whether a write is acknowledged only after fsync
-  std::uint64_t epoch = 0;   ///< of artillery's chain; 0 with a table of chains, and for other systems
-  std::size_t chains = 0;    ///< in artillery's table of chains, if there is one
+  std::string guarantees;          ///< of writes and reads in this run, as one line for the reader
+  std::size_t replicas = 0;        ///< copies of each record, including that of a primary or leader
+  bool is_durable = false;         ///< whether a write is acknowledged only after fsync
+  std::uint64_t epoch = 0;         ///< of artillery's chain; 0 with a table of chains, and for other systems
+  std::size_t chains = 0;          ///< in artillery's table of chains, if there is one
+  std::uint64_t changes = 0;       ///< differs between two surveys if a chain has changed, even if it is whole again
+  std::uint64_t evicted_keys = 0;  ///< of any client, since the run began
+  bool may_miss = false;           ///< whether a read may find no record although its write was acknowledged
+};
+
+/// What a run must stay within.
+struct target_limits {
+  std::uint64_t connections_per_client = 1;
+  std::optional<std::uint64_t> room_bytes{};  ///< for further keys and values; empty if unknown
+  std::string room_setting{};                 ///< what the user can raise
+
+  /// Lowers the room to what a limit leaves. A limit of 0 is none.
+  void limit_room(std::uint64_t limit, std::uint64_t used, const char* setting) {
+    const std::uint64_t left = limit > used ? limit - used : 0;
+    if (limit == 0 || (room_bytes && *room_bytes <= left)) return;
+    room_bytes = left;
+    room_setting = setting;
+  }
 };
 
 /// The measured system. It outlives its clients. All use one `io_context` on one thread.
@@ -69,10 +89,14 @@ class target {
 public:
   virtual ~target() = default;
 
-  /// Returns a new client. It may block, and throws `failure` within a few seconds if the system is unreachable.
-  [[nodiscard]] virtual std::unique_ptr<client> connect() = 0;
+  /// Returns a new client, which has this number in the run. It may block, and throws `failure` within a few seconds if
+  /// the system is unreachable.
+  [[nodiscard]] virtual std::unique_ptr<client> connect(std::uint64_t number) = 0;
   /// Returns what is known about the system, without a request to it.
   [[nodiscard]] virtual system_description describe() const = 0;
+  /// Asks the system for its present state. It blocks, and throws `failure` if there is no answer.
+  [[nodiscard]] virtual system_description survey() const = 0;
+  [[nodiscard]] virtual target_limits limits() const = 0;
   /// Called every few milliseconds. Returns whether the description has changed.
   virtual bool refresh() { return false; }
   /// The measurements are over, so reads that time out need not be sent again.

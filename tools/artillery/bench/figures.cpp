@@ -1,9 +1,27 @@
 #include "bench/figures.hpp"
 
+#include <algorithm>
 #include <numeric>
 #include <utility>
 
 namespace tool::bench {
+
+namespace {
+
+/// If neither is weaker in every respect, the result has both texts.
+system_description weaker_of(const system_description& one, const system_description& other) {
+  const auto strength = [](const system_description& of) { return std::pair{of.is_durable, of.replicas}; };
+  const bool is_other_weaker = strength(other) < strength(one);
+  system_description weaker = is_other_weaker ? other : one;
+  const system_description& rest = is_other_weaker ? one : other;
+  const bool is_rest_stronger = strength(weaker) < strength(rest) && weaker.replicas <= rest.replicas;
+  if (!is_rest_stronger && weaker.guarantees.find(rest.guarantees) == std::string::npos)
+    weaker.guarantees += " At other times: " + rest.guarantees;
+  weaker.replicas = std::min(one.replicas, other.replicas);
+  return weaker;
+}
+
+}  // namespace
 
 latencies part::all() const {
   latencies sum;
@@ -16,7 +34,45 @@ std::uint64_t total_of(const operation_counts& counts) {
 }
 
 artillery::duration figures::length() const {
-  return parts.empty() ? artillery::duration{} : parts.back().until;
+  return parts.empty() ? artillery::duration{} : std::ranges::max_element(parts, {}, &part::until)->until;
+}
+
+void figures::add(const figures& other) {
+  for (const part& theirs : other.parts) {
+    const auto ours =
+        std::ranges::find_if(parts, [&](const part& one) { return one.system.epoch >= theirs.system.epoch; });
+    if (ours == parts.end() || ours->system.epoch != theirs.system.epoch) {
+      parts.insert(ours, theirs);
+      continue;
+    }
+    ours->system = weaker_of(ours->system, theirs.system);
+    ours->from = std::min(ours->from, theirs.from);
+    ours->until = std::max(ours->until, theirs.until);
+    for (std::size_t i = 0; i < operation_names.size(); ++i) ours->by_operation.at(i).add(theirs.by_operation.at(i));
+  }
+  sent += other.sent;
+  for (std::size_t i = 0; i < operation_names.size(); ++i) {
+    failed.at(i) += other.failed.at(i);
+    absent.at(i) += other.absent.at(i);
+  }
+  unsent.add(other.unsent);
+  lateness.add(other.lateness);
+  processor_share += other.processor_share;
+  busiest_share = std::max(busiest_share, other.busiest_share);
+  waiting_share = std::max(waiting_share, other.waiting_share);
+  longest_pause = std::max(longest_pause, other.longest_pause);
+  if (ended_early.empty()) ended_early = other.ended_early;
+}
+
+void figures::apply_surveys(const system_description& before, const system_description& after) {
+  has_system_changed = before.changes != after.changes || before.guarantees != after.guarantees;
+  evicted_keys = after.evicted_keys;
+  if (parts.empty()) return;
+  // Only the clients of one chain follow its epochs. All others know no more than the state at the start of the run.
+  if (parts.front().system.epoch == 0) parts.front().system = before;
+  const std::uint64_t epoch = parts.back().system.epoch;
+  parts.back().system = weaker_of(parts.back().system, after);
+  parts.back().system.epoch = epoch;
 }
 
 std::uint64_t figures::succeeded() const {
@@ -54,14 +110,11 @@ std::optional<bool> figures::is_generator_limit() const {
 }
 
 system_description weakest_system(std::span<const figures> measurements, const system_description& otherwise) {
-  const auto strength = [](const system_description& of) { return std::pair{of.is_durable, of.replicas}; };
-  const system_description* weakest = nullptr;
+  std::optional<system_description> weakest;
   for (const figures& found : measurements) {
-    for (const part& one : found.parts) {
-      if (weakest == nullptr || strength(one.system) < strength(*weakest)) weakest = &one.system;
-    }
+    for (const part& one : found.parts) weakest = weaker_of(weakest.value_or(one.system), one.system);
   }
-  return weakest == nullptr ? otherwise : *weakest;
+  return weakest.value_or(otherwise);
 }
 
 }  // namespace tool::bench

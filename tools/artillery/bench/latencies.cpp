@@ -40,6 +40,18 @@ void latencies::add(const latencies& other) {
   longest_ = std::max(longest_, other.longest_);
 }
 
+latencies latencies::share(double fraction) const {
+  latencies some;
+  std::uint64_t seen = 0;
+  for (std::size_t bucket = buckets_.size(); bucket-- > 0;) {
+    seen += buckets_[bucket];
+    const auto wanted = static_cast<std::uint64_t>(std::ceil(fraction * static_cast<double>(seen)));
+    if (wanted > some.count_)
+      some.add(std::min(longest_, artillery::duration{largest_in(bucket)}), wanted - some.count_);
+  }
+  return some;
+}
+
 artillery::duration latencies::shortest() const noexcept {
   return count_ == 0 ? artillery::duration{} : shortest_;
 }

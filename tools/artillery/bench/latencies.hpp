@@ -12,6 +12,8 @@ class latencies {
 public:
   void add(artillery::duration taken, std::uint64_t times = 1);
   void add(const latencies& other);
+  /// Returns a fraction of the durations, with the same distribution. Unless that is 0, it includes the longest.
+  [[nodiscard]] latencies share(double fraction) const;
 
   [[nodiscard]] std::uint64_t count() const noexcept { return count_; }
   [[nodiscard]] artillery::duration shortest() const noexcept;

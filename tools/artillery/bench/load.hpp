@@ -2,74 +2,62 @@
 
 #include <asio/io_context.hpp>
 #include <asio/signal_set.hpp>
-#include <asio/steady_timer.hpp>
 #include <cstdint>
+#include <deque>
 #include <functional>
-#include <list>
-#include <memory>
 #include <string>
-#include <vector>
 
+#include "bench/load_thread.hpp"
 #include "bench/options.hpp"
-#include "bench/phase.hpp"
 
 namespace tool::bench {
 
-/// Runs the phases of a benchmark in real time, on the calling thread.
+/// Runs the phases of a benchmark in real time. The clients run on `bench_options::threads` threads, while the calling
+/// thread handles signals and shows the progress.
 ///
-/// Each phase ends early at the first operation that fails. SIGINT and SIGTERM end all phases but `erase`.
-class load final : private phase_driver {
+/// Each phase ends early at the first operation that fails. SIGINT, SIGTERM and SIGHUP end all phases but `erase`.
+class load {
 public:
-  using target_opener = std::function<std::unique_ptr<target>(asio::io_context&, const run_scope&)>;
-  /// Called every few milliseconds with the figures so far, and the time since the start of the phase.
+  /// Called several times per second with the figures so far, and the time since the start of the phase.
   using observer = std::function<void(const figures&, artillery::duration)>;
 
-  /// Connects all clients. Throws `failure`.
-  load(const bench_options& wanted, const target_opener& open);
+  /// Opens the target once for each thread, and connects all clients. Throws `failure`.
+  load(const bench_options& wanted, const target_opener& open, std::function<void(const load&)> on_interrupt);
 
   /// Writes the objects that exist at the start.
   [[nodiscard]] figures fill(const observer& observe);
+  [[nodiscard]] figures warm_up(const pace& arrivals, const observer& observe);
+  /// Also asks the system for its state, before and after the measurement.
   [[nodiscard]] figures measure(const pace& arrivals, const observer& observe);
   /// Erases all objects that were written.
   [[nodiscard]] figures erase(const observer& observe);
 
-  [[nodiscard]] system_description describe() const { return target_->describe(); }
+  /// The state of the system when it last answered.
+  [[nodiscard]] const system_description& describe() const noexcept { return system_; }
   /// All keys begin with this text, which is new in each run.
-  [[nodiscard]] const std::string& prefix() const noexcept { return records_.prefix(); }
-  /// Number of objects whose write has begun.
+  [[nodiscard]] const std::string& prefix() const noexcept { return prefix_; }
+  /// Number of objects whose write may have begun.
   [[nodiscard]] std::uint64_t objects() const noexcept { return objects_; }
   /// Whether a request that timed out may still take effect.
   [[nodiscard]] bool awaits_replies() const;
 
 private:
-  [[nodiscard]] artillery::duration now() override { return artillery::clock::now() - began_; }
-  void wake_at(artillery::duration time) override;
-  void finished() override { io_.stop(); }
-
-  using client_list = std::vector<std::unique_ptr<client>>;
-
-  [[nodiscard]] figures run(const client_list& clients, const phase_plan& plan, const observer& observe);
-  [[nodiscard]] figures run_bulk(const client_list& clients, phase_kind kind, std::uint64_t operations,
-                                 const observer& observe);
-  void await_tick();
+  [[nodiscard]] figures run(const phase_plan& plan, const observer& observe);
+  [[nodiscard]] phase_plan bulk_plan(phase_kind kind, std::uint64_t operations) const;
+  /// Updates `system_`, or sets `problem`.
+  void survey(std::string& problem);
   void await_signal();
 
   bench_options wanted_;
-  request_source requests_;
-  record_source records_;
-  std::list<phase> phases_;  ///< the current one is last; earlier ones stay while they await replies
+  std::string prefix_;
+  request_source requests_;  ///< each thread has a fork of it
+  std::deque<load_thread> threads_;
   asio::io_context io_{1};
   asio::signal_set signals_{io_};
-  asio::steady_timer tick_{io_};
-  asio::steady_timer arrival_{io_};
-  std::unique_ptr<target> target_;
-  client_list clients_;
-  client_list cleanup_clients_;  ///< for a second attempt to erase
-  observer observe_;
-  artillery::time_point began_;
+  std::function<void(const load&)> on_interrupt_;
+  system_description system_;
   std::uint64_t objects_ = 0;
-  bool awaits_arrival_ = false;
-  bool is_erasing_ = false;
+  bool is_interrupted_ = false;
 };
 
 }  // namespace tool::bench

@@ -19,7 +19,9 @@ namespace tool {
 struct bench_options {
   static constexpr std::uint64_t objects_max = 1'000'000'000;
   static constexpr std::uint64_t operations_max = 1'000'000'000'000;
-  static constexpr std::uint64_t clients_max = 256;
+  /// A chain has 4,096 sessions by default. Half of them stay for its other clients.
+  static constexpr std::uint64_t clients_max = 2048;
+  static constexpr std::uint64_t threads_max = 256;
   static constexpr std::uint64_t rate_max = 100'000'000;
   static constexpr std::size_t value_size_max = std::size_t{64} << 20U;
   static constexpr std::chrono::seconds default_length{10};
@@ -31,6 +33,7 @@ struct bench_options {
   bench::record_layout record;
   std::uint64_t clients = 16;
   std::uint64_t depth = 1;
+  std::uint64_t threads = 1;  ///< of the load generator; at most `clients`
   /// A measurement ends at the first of these two limits. At least one is set.
   std::optional<artillery::duration> length;
   std::optional<std::uint64_t> operations;
@@ -42,6 +45,7 @@ struct bench_options {
   std::string key_file;  ///< empty: none
   std::string label;     ///< name of the system in the results; empty: its own
   std::string title;     ///< name of the load in the results; empty: its shares
+  bool keeps_objects = false;
   bool prints_ycsb_summary = false;
   bool prints_progress = false;
   std::vector<std::string> notes;  ///< on how the properties were understood

@@ -6,7 +6,10 @@
 namespace tool::bench {
 
 phase::phase(const phase_context& context, const phase_plan& plan)
-    : context_{context}, plan_{plan}, schedule_{plan.arrivals}, found_{.rate = plan.arrivals.rate} {
+    : context_{context},
+      plan_{plan},
+      schedule_{plan.arrivals},
+      found_{.rate = plan.arrivals.rate, .shares = context.requests.mix().shares} {
   for (std::uint64_t i = 0; i < plan.depth; ++i) {
     for (const auto& each : context.clients) idle_.push_back(&slots_.emplace_back(*this, *each));
   }
@@ -34,7 +37,7 @@ void phase::advance(artillery::duration now) {
 }
 
 void phase::send(slot& at) {
-  const std::uint64_t number = found_.sent++;
+  const std::uint64_t number = plan_.arrivals.own.number(found_.sent++);
   at.current = plan_.kind == phase_kind::workload ? context_.requests.next()
                                                   : request{operation::insert, number % context_.requests.objects()};
   at.is_reading = at.current.what != operation::update && at.current.what != operation::insert;
@@ -53,6 +56,10 @@ void phase::succeeded(slot& at, std::size_t records) {
   if (has_ended_) return release(at, {});
   if (std::exchange(at.is_reading, false)) {
     if (records == 0) ++found_.absent.at(at.kind());
+    if (records == 0 && !plan_.allows_misses)
+      return failed(at, "a " + std::string{operation_names.at(at.kind())} + " of " + at.key +
+                            " missed a record whose write was acknowledged: the system has lost or evicted it, or "
+                            "another client has deleted it. See the system's logs");
     if (at.current.what == operation::read_update) return at.sender.update(at.key, context_.records.next_value(), at);
   }
   if (at.current.what == operation::insert && plan_.kind == phase_kind::workload)

@@ -36,6 +36,7 @@ struct phase_plan {
   pace arrivals{};
   std::uint64_t depth = 1;  ///< limit of the operations in flight at each client
   artillery::duration timeout{};
+  bool allows_misses = false;  ///< otherwise a read that finds no record fails
 };
 
 /// What all phases of a run share.
@@ -55,8 +56,7 @@ public:
   phase& operator=(const phase&) = delete;
   ~phase() = default;
 
-  void start() { advance({}); }
-  /// Sends the operations that are due.
+  /// Sends the operations that are due. The first call starts the phase.
   void advance() { advance(context_.driver.now()); }
   /// Ends the phase if an operation has exceeded the timeout. All operations in flight then count as failed.
   void check_timeout();

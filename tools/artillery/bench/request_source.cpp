@@ -28,9 +28,15 @@ request_source::request_source(const workload& wanted, std::uint64_t objects, st
       scan_lengths_{wanted.scan_length},
       initial_{objects},
       scrambled_range_{scrambled_range_for(wanted, objects, operations)},
-      mean_age_{static_cast<double>(objects) * wanted.recent_objects / -std::log1p(-wanted.recent_percent / 100)},
-      usable_{objects} {
+      mean_age_{static_cast<double>(objects) * wanted.recent_objects / -std::log1p(-wanted.recent_percent / 100)} {
+  shared_->usable = shared_->begun = objects;
   std::partial_sum(wanted.shares.begin(), wanted.shares.end(), cumulative_shares_.begin());
+}
+
+request_source request_source::fork(std::uint64_t seed) const {
+  request_source other = *this;
+  other.random_ = random_bits{seed};
+  return other;
 }
 
 request request_source::next() {
@@ -39,33 +45,38 @@ request request_source::next() {
       static_cast<operation>(std::ranges::count_if(cumulative_shares_, [point](double end) { return end <= point; }));
   if (what == operation::scan) return {what, next_object(), scan_lengths_.draw(random_)};
   if (what != operation::insert) return {what, next_object()};
-  is_acknowledged_.push_back(false);
-  return {what, objects() - 1};
+  return {what, shared_->begun++};
 }
 
 void request_source::inserted(std::uint64_t object) {
-  is_acknowledged_.at(object - usable_) = true;
-  for (; !is_acknowledged_.empty() && is_acknowledged_.front(); ++usable_) is_acknowledged_.pop_front();
+  const std::scoped_lock lock{shared_->mutex};
+  std::deque<bool>& known = shared_->is_acknowledged;
+  known.resize(objects() - shared_->usable);
+  known.at(object - shared_->usable) = true;
+  for (; !known.empty() && known.front(); ++shared_->usable) known.pop_front();
 }
 
 std::uint64_t request_source::next_object() {
-  const std::uint64_t count = wanted_.follows_ycsb ? initial_ : usable_;
+  const std::uint64_t usable = shared_->usable;
+  const std::uint64_t count = wanted_.follows_ycsb ? initial_ : usable;
   switch (wanted_.spread) {
-    case distribution::zipfian: return wanted_.follows_ycsb ? next_scrambled() : ranks_.draw(random_, usable_) - 1;
-    case distribution::latest: return usable_ - ranks_.draw(random_, usable_);
-    case distribution::exponential: return next_exponential();
+    case distribution::zipfian: return wanted_.follows_ycsb ? next_scrambled(usable) : ranks_.draw(random_, usable) - 1;
+    case distribution::latest: return usable - ranks_.draw(random_, usable);
+    case distribution::exponential: return next_exponential(usable);
     case distribution::uniform: return random_.below(count);
     case distribution::hotspot: return next_in_hotspot(count);
     case distribution::sequential: break;
   }
-  if (turn_ >= count) turn_ = 0;
-  return turn_++;
+  std::uint64_t turn = shared_->turn;
+  while (!shared_->turn.compare_exchange_weak(turn, turn < count ? turn + 1 : 1)) {
+  }
+  return turn < count ? turn : 0;
 }
 
-std::uint64_t request_source::next_scrambled() {
+std::uint64_t request_source::next_scrambled(std::uint64_t usable) {
   for (;;) {
     const std::uint64_t object = artillery::detail::mix64(ranks_.draw(random_, scrambled_ranks)) % scrambled_range_;
-    if (object < usable_) return object;
+    if (object < usable) return object;
   }
 }
 
@@ -76,10 +87,10 @@ std::uint64_t request_source::next_in_hotspot(std::uint64_t count) {
   return hot + random_.below(count - hot);
 }
 
-std::uint64_t request_source::next_exponential() {
+std::uint64_t request_source::next_exponential(std::uint64_t usable) {
   const auto age = static_cast<std::uint64_t>(-mean_age_ * std::log(1 - draw_fraction(random_)));
   // The distribution is memoryless, so the remainder gives the same shares as repeating each draw that is too large.
-  return usable_ - 1 - age % usable_;
+  return usable - 1 - age % usable;
 }
 
 }  // namespace tool::bench

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -9,14 +10,31 @@
 
 namespace tool::bench {
 
+/// The part of the load that one thread sends: of every `of` consecutive operations, `count` from `first` on.
+struct lane {
+  std::uint64_t first = 0;
+  std::uint64_t count = 1;
+  std::uint64_t of = 1;
+
+  /// Returns the number among all operations of the one that has this number in the lane.
+  [[nodiscard]] std::uint64_t number(std::uint64_t own) const noexcept {
+    return own / count * of + first + own % count;
+  }
+  /// Returns how many of the first operations are in the lane.
+  [[nodiscard]] std::uint64_t among(std::uint64_t all) const noexcept {
+    return all / of * count + std::clamp(all % of, first, first + count) - first;
+  }
+};
+
 /// How fast operations arrive, and for how long. The first limit that is reached applies.
 struct pace {
   std::uint64_t rate = 0;  ///< per second; 0 is a closed loop, in which an operation is due whenever it can be sent
   std::optional<artillery::duration> length{};
   std::optional<std::uint64_t> operations{};
+  lane own{};  ///< the rate and the limits are those of all lanes together
 };
 
-/// Decides when operations are due. Times count from the start of the phase.
+/// Decides when the operations of a lane are due. Times count from the start of the phase.
 ///
 /// At a fixed rate, operation n is due at n / rate, whatever happened to earlier ones. So a backlog needs no memory.
 class schedule {
@@ -39,12 +57,15 @@ public:
   [[nodiscard]] latencies backlog(artillery::duration now) const;
 
 private:
+  /// `number` counts within the lane.
   [[nodiscard]] artillery::duration due_time(std::uint64_t number) const noexcept;
-  /// Number of planned operations that are due before this time.
+  /// Number of planned operations of all lanes that are due before this time.
   [[nodiscard]] std::uint64_t due_before(artillery::duration time) const noexcept;
 
   std::uint64_t rate_;
-  std::uint64_t planned_;
+  lane own_;
+  std::uint64_t all_planned_;
+  std::uint64_t planned_ = 0;  ///< in the lane
   artillery::duration end_;
   std::uint64_t taken_ = 0;
 };

@@ -25,6 +25,9 @@ void add_peer_options(CLI::App& app, bench::peer_options& options) {
       ->type_name("auto|none|replicas|fsync")
       ->default_str("auto")
       ->needs(target);
+  app.add_flag("--allow-eviction", options.allows_eviction,
+               "Measure a Valkey or Redis that evicts keys when it is full, also those of other clients")
+      ->needs(target);
 }
 
 }  // namespace tool

@@ -71,6 +71,22 @@ std::string explain(const CLI::App& app, const CLI::ParseError& error) {
   return text + "\nSee `artillery " + prefix + "--help`";
 }
 
+/// Replaces YCSB's options of `artillery bench`, since CLI11 has no long names with one dash.
+void translate_ycsb_options(const CLI::App& bench, std::vector<std::string>& words) {
+  for (std::size_t i = 1; i < words.size() && words[i] != "report"; ++i) {
+    if (words[i] == "-threads") words[i] = "--clients";
+    if (words[i] == "-s") words[i] = "--progress";
+    if (words[i] == "-target" && i + 1 < words.size() &&
+        words[i + 1] == "0") {  // no limit, which --rate cannot express
+      words[i] = "-p";
+      words[i + 1] = "target=0";
+    }
+    if (words[i] == "-target") words[i] = "--rate";
+    const CLI::Option* option = bench.get_option_no_throw(words[i]);
+    if (option != nullptr && option->get_items_expected_min() > 0) ++i;  // a value stays as it is
+  }
+}
+
 }  // namespace
 
 std::unique_ptr<CLI::App> make_command_line(std::optional<command>& chosen) {
@@ -90,6 +106,7 @@ command parse_command_line(std::vector<std::string> words) {
   std::optional<command> chosen;
   const auto app = make_command_line(chosen);
   keep_words_verbatim(*app);
+  if (!words.empty() && words.front() == "bench") translate_ycsb_options(*app->get_subcommand("bench"), words);
   try {
     parse_marked(*app, words);
   } catch (const CLI::CallForHelp&) {

@@ -38,7 +38,7 @@ Workloads (a to f are the mixes of YCSB):
   read-mostly  60 % read, 25 % update, 10 % insert, 5 % scan
 
 With -P or -p, the load is YCSB's core workload, and YCSB's defaults replace those above. Other options override -p,
-which overrides -P.
+which overrides -P. YCSB's -threads, -target and -s stand for --clients, --rate and --progress.
 
 Examples:
   artillery bench
@@ -71,6 +71,10 @@ void add_load_options(CLI::App& app, bench_options& options) {
   add_number_option(app, "--clients", options.clients, 1, bench_options::clients_max,
                     "Clients, each with connections of its own");
   add_number_option(app, "--depth", options.depth, 1, 256, "Requests that each client keeps in flight");
+  add_number_option(app, "--threads", options.threads, 1, bench_options::threads_max,
+                    "Threads of the load generator, which share the clients");
+  app.add_flag("--no-erase", options.keeps_objects,
+               "Leave the objects in place, for servers that you discard afterwards");
   add_consistency_option(app, options.consistency);
   add_parsed_option(
       app, "--read-at", options.read_at,
@@ -175,6 +179,10 @@ bench_options complete_bench_options(const CLI::App& app, const bench_arguments&
   options.mix.spread = given.spread.value_or(options.mix.spread);
   if (!given.files.empty() || !given.assignments.empty()) apply_given_properties(app, given, options);
   if (!options.length && !options.operations) options.length = bench_options::default_length;
+  if (options.threads > options.clients)
+    throw CLI::ValidationError("--threads",
+                               "exceeds the number of clients (" + std::to_string(options.clients) +
+                                   "): raise --clients, which is what YCSB calls threads, or lower --threads");
   if (options.prints_ycsb_summary && options.common.format != output_format::table)
     throw CLI::ValidationError("--ycsb-summary", "cannot be combined with JSON: leave out -o");
   for (const char* each : {"--read-at", "--key"}) {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cmath>
+#include <map>
 #include <string_view>
 
 #include "results/quantity.hpp"
@@ -29,26 +31,98 @@ std::string markdown_list(const std::vector<std::string>& lines) {
   return text;
 }
 
+/// The cells are Markdown.
 std::string markdown_table(const text_table& all) {
   const text_table lines = without_empty_columns(all);
   std::string text;
   for (const auto& line : lines) {
-    for (const std::string& cell : line) text += "| " + as_markdown(cell) + ' ';
+    for (const std::string& cell : line) text += "| " + cell + ' ';
     text += "|\n";
     if (&line != lines.data()) continue;
     for (std::size_t i = 0; i < line.size(); ++i) text += i == 0 ? "|---" : "|--:";
     text += "|\n";
   }
-  return text + (text.find("†") == std::string::npos ? "" : "\n† The load generator was the limit.\n");
+  return text;
 }
 
-/// The median, and in parentheses the ratio of `ours` to it.
+bool was_limit(const row* round) {
+  return round->generator_limited.value_or(false);
+}
+
+/// A generator that knows its CPU time leaves the question open only if it had to wait for a CPU.
+bool lacked_cpu(const row* round) {
+  return round->generator_cpu && !round->generator_limited;
+}
+
+/// The median, and in parentheses the ratio of `ours` to it. It is bold if it is better than ours.
 std::string figure_cell(const series& one, const series* ours = nullptr) {
   const row& facts = one.facts();
   const bool repeats_unit = facts.unit == "ops/s" && facts.measure.find("per second") != std::string::npos;
-  const std::string median = repeats_unit && one.median() ? number_text(*one.median()) : median_text(one);
-  const std::string remarks = join({ours ? ratio_text(ratio(*ours, one)) : "", failures_text(one)}, "; ");
-  return median + (is_generator_limited(one) ? "†" : "") + (remarks.empty() ? "" : " (" + remarks + ')');
+  const std::optional<double> value = one.median();
+  std::string text = as_markdown(repeats_unit && value ? number_text(*value) : median_text(one));
+  if (ours != nullptr && lead_of(one, *ours) > 1) text = "**" + text + "**";
+  if (std::ranges::any_of(one.rounds, was_limit)) text += "†";
+  if (std::ranges::any_of(one.rounds, lacked_cpu)) text += "‡";
+  std::string compared = ours != nullptr ? ratio_text(ratio(*ours, one)) : "";
+  if (!compared.empty()) {
+    const std::string range = ratio_range_text(*ours, one);
+    compared += "; " + (range.empty() ? "one round" : range);
+  }
+  const std::string remarks = join({compared, failures_text(one)}, "; ");
+  return text + (remarks.empty() ? "" : " (" + as_markdown(remarks) + ')');
+}
+
+std::vector<const series*> all_series(const std::vector<group>& groups) {
+  std::vector<const series*> found;
+  for (const group& table : groups) {
+    for (const comparison& measure : table.measures) {
+      for (const series& one : measure.systems) found.push_back(&one);
+    }
+  }
+  return found;
+}
+
+/// Explains the marks, and repeats each sentence of the notes that no mark stands for.
+std::vector<std::string> note_lines(const std::vector<const series*>& shown) {
+  std::vector<const row*> rounds;
+  for (const series* one : shown) rounds.insert(rounds.end(), one->rounds.begin(), one->rounds.end());
+  std::vector<std::string> lines;
+  const auto explain = [&](const std::string& mark, bool (*applies)(const row*), const char* meaning) {
+    if (const auto count = std::ranges::count_if(rounds, applies); count != 0)
+      lines.push_back(mark + " In " + std::to_string(count) + " of these " + std::to_string(rounds.size()) +
+                      " rounds, the load generator " + meaning);
+  };
+  explain("†", was_limit, "was the limit.");
+  explain("‡", lacked_cpu, "waited for a CPU for over a quarter of the time, so it may have been a limit.");
+  for (const row* round : rounds) {
+    for (std::size_t from = 0; from < round->note.size();) {
+      const std::size_t end = std::min(round->note.find(". ", from), round->note.size() - 1) + 1;
+      const std::string sentence = round->note.substr(from, end - from);
+      const bool has_mark =
+          (was_limit(round) || lacked_cpu(round)) && sentence.find("load generator") != std::string::npos;
+      if (!has_mark) add_once(lines, round->system + ": " + sentence);
+      from = end + 1;
+    }
+  }
+  return lines;
+}
+
+/// Lists each setting with all values that it has in a table.
+std::string setup_line(const std::vector<const series*>& shown) {
+  std::map<std::string, std::vector<std::string>> values;
+  for (const series* one : shown) {
+    named_texts settings = one->facts().settings;
+    settings.insert(one->file->content.context.settings.begin(), one->file->content.context.settings.end());
+    settings["rounds"] = std::to_string(one->values().size());
+    settings["artillery commit"] = one->file->content.context.commit;
+    for (const auto& [name, value] : settings) add_once(values[name], value);
+  }
+  std::vector<std::string> parts;
+  for (const auto& [name, all] : values) {
+    std::ranges::replace(parts.emplace_back(name), '_', ' ');
+    parts.back() += ": " + join(all, " or ");
+  }
+  return "Setup: " + join(parts, "; ");
 }
 
 /// Each of our systems gets a line. A measure without any gets one line, for which this returns null.
@@ -63,9 +137,9 @@ std::vector<const series*> our_lines(const comparison& measure) {
 
 /// The title and our figure. The system "artillery, Redis protocol" adds "(Redis protocol)" to the title.
 std::vector<std::string> first_cells(const comparison& measure, const series* ours) {
-  if (!ours) return {measure.title(), ""};
+  if (ours == nullptr) return {as_markdown(measure.title()), ""};
   const std::size_t variant = ours->label.find_first_not_of(", ", std::string_view{"artillery"}.size());
-  return {measure.title() + (variant == std::string::npos ? "" : " (" + ours->label.substr(variant) + ')'),
+  return {as_markdown(measure.title() + (variant == std::string::npos ? "" : " (" + ours->label.substr(variant) + ')')),
           figure_cell(*ours)};
 }
 
@@ -76,8 +150,8 @@ std::string group_table(const group& table) {
       if (!one.is_ours()) add_once(others, one.label);
     }
   }
-  text_table lines{{table.name, "artillery"}};
-  lines.front().insert(lines.front().end(), others.begin(), others.end());
+  text_table lines{{as_markdown(table.name), "artillery"}};
+  for (const std::string& label : others) lines.front().push_back(as_markdown(label));
   for (const comparison& measure : table.measures) {
     for (const series* ours : our_lines(measure)) {
       lines.push_back(first_cells(measure, ours));
@@ -91,22 +165,6 @@ std::string group_table(const group& table) {
   return markdown_table(lines);
 }
 
-/// Returns the system that leads `ours` by most, or null. A ratio that is printed as 1.00 is no lead.
-const series* leader_over(const series& ours, const comparison& measure) {
-  const series* leader = nullptr;
-  double largest = 0.005;
-  for (const series& other : measure.systems) {
-    if (other.is_ours() || !other.median()) continue;
-    const std::optional<double> share = ratio(ours, other);
-    if (!share) return &other;  // ours has no result
-    const double lead = measure.facts().better == higher ? 1 - *share : *share - 1;
-    if (lead <= largest) continue;
-    largest = lead;
-    leader = &other;
-  }
-  return leader;
-}
-
 }  // namespace
 
 std::string markdown_run(const run_context& context) {
@@ -118,7 +176,10 @@ std::string markdown_tables(const std::vector<group>& groups) {
   std::vector<std::string> blocks;
   for (const group& table : groups) {
     blocks.push_back(group_table(table));
-    blocks.push_back(markdown_list(guarantee_lines(table)));
+    const std::vector<group> alone{table};
+    const std::vector<const series*> shown = all_series(alone);
+    blocks.push_back(markdown_list({setup_line(shown)}) + markdown_list(guarantee_lines(table)) +
+                     markdown_list(note_lines(shown)));
   }
   return join(blocks, "\n");
 }
@@ -130,38 +191,21 @@ std::string markdown_figures(const std::vector<group>& groups) {
       for (const series* ours : our_lines(measure)) {
         std::vector<std::string> others;
         for (const series& one : measure.systems) {
-          if (!one.is_ours()) others.push_back(one.label + ": " + figure_cell(one, ours));
+          if (!one.is_ours()) others.push_back(as_markdown(one.label) + ": " + figure_cell(one, ours));
         }
         lines.push_back(first_cells(measure, ours));
         lines.back().push_back(join(others, "; "));
       }
     }
   }
-  return markdown_table(lines);
+  return join({markdown_table(lines), markdown_list(note_lines(all_series(groups)))}, "\n");
 }
 
-std::string markdown_behind(const std::vector<group>& groups) {
-  std::vector<group> behind(1);
-  for (const group& table : groups) {
-    for (const comparison& measure : table.measures) {
-      for (const series& one : measure.systems) {
-        const series* leader = one.is_ours() ? leader_over(one, measure) : nullptr;
-        if (leader) behind.front().measures.push_back({{one, *leader}});
-      }
-    }
-  }
-  return behind.front().measures.empty() ? "artillery is behind in none of these measures.\n"
-                                         : markdown_figures(behind);
-}
-
-std::string markdown_percentiles(const std::vector<group>& groups) {
-  std::vector<comparison> measures;
-  for (const group& table : groups) measures.insert(measures.end(), table.measures.begin(), table.measures.end());
-  for (comparison& measure : measures) {
-    for (series& one : measure.systems)
-      one.label = join({one.label + (is_generator_limited(one) ? "†" : ""), failures_text(one)}, "; ");
-  }
-  return markdown_table(percentile_table(measures));
+double lead_of(const series& other, const series& ours) {
+  const std::optional<double> share = ratio(ours, other);
+  const std::optional<ratio_range> range = range_of_ratios(ours, other);
+  if (!share || !range || range->is_tie() || other.facts().is_floor) return 1;
+  return ours.facts().better == higher ? 1 / *share : *share;
 }
 
 }  // namespace results

@@ -5,18 +5,17 @@
 
 #include "results/comparison.hpp"
 
-// The published tables. They show no targets.
+// The Markdown between the markers of a document. Each function returns whole lines, or nothing.
 namespace results {
 
-/// The commit, date, machine and build of a run, as a list.
+/// The commit, the date, the machine and the build.
 [[nodiscard]] std::string markdown_run(const run_context& context);
-/// A table for each group, with a column for each other system, followed by the systems' guarantees.
+/// A table for each group, with its setup, the versions and guarantees of its systems, and the notes of its rounds.
 [[nodiscard]] std::string markdown_tables(const std::vector<group>& groups);
-/// One table for all groups, with the other systems in one column.
+/// One table for all groups, in which the other systems share a column.
 [[nodiscard]] std::string markdown_figures(const std::vector<group>& groups);
-/// Like `markdown_figures`, but only where ours is worse than another system, and only with the best of those.
-[[nodiscard]] std::string markdown_behind(const std::vector<group>& groups);
-/// One table with the percentiles of all groups.
-[[nodiscard]] std::string markdown_percentiles(const std::vector<group>& groups);
+
+/// Returns the factor by which `other` is better than `ours`. It is 1 for a tie and for a floor.
+[[nodiscard]] double lead_of(const series& other, const series& ours);
 
 }  // namespace results

@@ -3,7 +3,6 @@
 #include <fnmatch.h>
 
 #include <algorithm>
-#include <set>
 #include <sstream>
 #include <stdexcept>
 #include <string_view>
@@ -26,6 +25,7 @@ void require_one_plain_run(const std::vector<result_file>& files) {
     if (!context.error.empty()) refuse(name + " is incomplete (" + context.error + ')');
     if (context.commit.empty() || context.commit.ends_with("-dirty")) refuse(name + " is not from a committed tree");
     if (context.optimization != "-O2") refuse(name + " was built with '" + context.optimization + "', not plain -O2");
+    if (has_no_disk(context)) refuse(name + " kept its files in memory, and not on a disk");
     if (context.commit != first.commit)
       refuse(both + " are from the commits " + first.commit + " and " + context.commit);
     if (context.machine != first.machine || context.compiler != first.compiler)
@@ -51,9 +51,7 @@ comparison with_systems(const comparison& measure, const std::vector<std::string
                         std::vector<std::string>& unused) {
   comparison kept;
   for (const series& one : measure.systems) {
-    const auto selects = [&](const std::string& pattern) {
-      return pattern == "no floors" ? !one.facts().is_floor : matches(pattern, one.facts().system);
-    };
+    const auto selects = [&](const std::string& pattern) { return matches(pattern, one.facts().system); };
     if (std::any_of(patterns.begin(), patterns.end(), selects)) kept.systems.push_back(one);
     std::erase_if(unused, selects);
   }
@@ -79,42 +77,41 @@ void add_selected(std::vector<group>& to, const std::vector<group>& all, const s
     throw std::runtime_error{"no row matches '" + patterns[0] + " | " + patterns[1] + " | " + unused.front() + "'"};
 }
 
-/// Removes the measures that "GROUP | MEASURE" selects.
-void remove_selected(std::vector<group>& from, const std::string& selector) {
-  std::vector<std::string> patterns = split_trimmed(selector, '|');
-  if (patterns.size() > 2) throw std::runtime_error{"'except' takes only a group and a measure"};
-  patterns.resize(2, "*");
-  std::size_t removed = 0;
-  for (group& table : from) {
-    if (!matches(patterns[0], table.name)) continue;
-    removed += std::erase_if(table.measures, [&](const comparison& one) { return matches(patterns[1], one.title()); });
+/// Adds the pair of systems in which another product leads artillery by the largest factor.
+void add_worst(std::vector<group>& to, const std::vector<group>& all) {
+  group worst;
+  double largest = 1;
+  for (const group& table : all) {
+    for (const comparison& measure : table.measures) {
+      for (const series& ours : measure.systems) {
+        for (const series& other : measure.systems) {
+          const double lead = ours.is_ours() && !other.is_ours() ? lead_of(other, ours) : 1;
+          if (lead <= largest) continue;
+          largest = lead;
+          worst = {table.name, {comparison{{ours, other}}}};
+        }
+      }
+    }
   }
-  if (removed == 0) throw std::runtime_error{"no row matches '" + selector + "'"};
+  if (!worst.measures.empty()) to.push_back(worst);
 }
 
-/// `marker` has the kind in its first line, and a selector in each further line. Adds the groups that get a table of
-/// their own to `shown`.
-std::string generate(const std::string& marker, const run_context& context, const std::vector<group>& all,
-                     std::set<std::string>& shown) {
+/// `marker` has the kind in its first line, and a selector in each further line.
+std::string generate(const std::string& marker, const run_context& context, const std::vector<group>& all) {
   const std::vector<std::string> lines = split_trimmed(marker, '\n');
   const std::string kind = lines.empty() ? "" : lines.front();
   std::vector<group> selected;
   for (std::size_t i = 1; i < lines.size(); ++i) {
-    if (constexpr std::string_view except = "except "; lines[i].starts_with(except)) {
-      remove_selected(selected, lines[i].substr(except.size()));
+    if (lines[i] == "worst") {
+      add_worst(selected, all);
     } else {
       add_selected(selected, all, lines[i]);
     }
   }
-  if (kind == "tables" || kind == "percentiles") {
-    for (const group& table : selected) shown.insert(table.name);
-  }
   if (kind == "run") return markdown_run(context);
   if (kind == "tables") return markdown_tables(selected);
   if (kind == "figures") return markdown_figures(selected);
-  if (kind == "behind") return selected.empty() ? "" : markdown_behind(selected);
-  if (kind == "percentiles") return markdown_percentiles(selected);
-  throw std::runtime_error{"unknown kind '" + kind + "': expected run, tables, figures, behind or percentiles"};
+  throw std::runtime_error{"unknown kind '" + kind + "': expected run, tables or figures"};
 }
 
 }  // namespace
@@ -124,7 +121,6 @@ std::string fill_markers(const std::string& name, const std::string& document, c
   const compared_files compared = compare(files);
   std::string filled;
   std::string errors;
-  std::set<std::string> shown;
   std::size_t copied = 0;
   for (std::size_t at = document.find(marker_start); at != std::string::npos;
        at = document.find(marker_start, at + 1)) {
@@ -134,7 +130,7 @@ std::string fill_markers(const std::string& name, const std::string& document, c
     try {
       if (end >= document.find(marker_start, from)) throw std::runtime_error{std::string{marker_end} + " is missing"};
       const std::string text =
-          generate(document.substr(from, close - from), files.front().content.context, compared.groups, shown);
+          generate(document.substr(from, close - from), files.front().content.context, compared.groups);
       if (text.empty()) throw std::runtime_error{"the marker selects nothing to show"};
       filled += document.substr(copied, close - copied) + "-->\n\n" + text + '\n';
       copied = end;
@@ -144,10 +140,6 @@ std::string fill_markers(const std::string& name, const std::string& document, c
     }
   }
   if (!errors.empty()) throw std::runtime_error{errors};
-  for (const group& table : compared.groups) {
-    if (!shown.empty() && !shown.contains(table.name))
-      throw std::runtime_error{name + ": no table shows the group '" + table.name + "': add it to a marker"};
-  }
   return filled + document.substr(copied);
 }
 

@@ -42,6 +42,16 @@ std::string range_text(const series& one) {
          quantity_text(values.back(), unit);
 }
 
+std::string ratio_range_text(const series& of, const series& to) {
+  const std::optional<ratio_range> range = range_of_ratios(of, to);
+  if (!range || of.values().size() + to.values().size() == 2) return {};
+  const auto number = [](double value) {
+    const std::string text = ratio_text(value);
+    return text.empty() ? "∞" : text.substr(0, text.find("×"));
+  };
+  return (range->is_tie() ? "tie: " : "") + number(range->least) + " to " + number(range->most);
+}
+
 std::string ratios_text(const series& one, const comparison& measure) {
   const series& first = measure.systems.front();
   const bool has_both_sides = first.is_ours() && !measure.systems.back().is_ours();
@@ -49,7 +59,9 @@ std::string ratios_text(const series& one, const comparison& measure) {
   for (const series& other : measure.systems) {
     const bool is_compared = has_both_sides ? one.is_ours() && !other.is_ours() : &other == &first && &one != &first;
     const std::string text = is_compared ? ratio_text(ratio(one, other)) : "";
-    if (!text.empty()) parts.push_back(text + ' ' + other.label);
+    if (text.empty()) continue;
+    const std::string range = ratio_range_text(one, other);
+    parts.push_back(text + ' ' + other.label + (range.empty() ? "" : " (" + range + ')'));
   }
   return join(parts, "; ");
 }

@@ -23,7 +23,10 @@ void add_once(std::vector<std::string>& parts, const std::string& part);
 [[nodiscard]] std::string median_text(const series& one);
 /// "5 rounds: 1.2 ms to 1.4 ms". Empty for a single round.
 [[nodiscard]] std::string range_text(const series& one);
-/// "3.10× etcd; 0.90× Valkey" for one of our systems. If all or none are ours, compares each with the first.
+/// "2.90 to 3.30", or "tie: 0.90 to 1.20". Empty if each has only one round.
+[[nodiscard]] std::string ratio_range_text(const series& of, const series& to);
+/// "3.10× etcd (2.90 to 3.30); 0.90× Valkey (tie: 0.80 to 1.10)" for one of our systems. If all or none are ours,
+/// compares each with the first.
 [[nodiscard]] std::string ratios_text(const series& one, const comparison& measure);
 /// Failed operations and incomplete rounds. Empty if there are none.
 [[nodiscard]] std::string failures_text(const series& one);

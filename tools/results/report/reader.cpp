@@ -161,6 +161,8 @@ run_context context_of(const json& object) {
   made.optimization = text_at(object, "optimization");
   made.settings = settings_at(object);
   made.error = error_at(object);
+  if (const json* span = field(object, "measured", &json::is_object, "an object"))
+    made.measured = {required_number_at(*span, "from"), required_number_at(*span, "until")};
   const std::string program = text_at(object, "executable");
   if (made.benchmark.empty()) made.benchmark = program.substr(program.rfind('/') + 1);
   return made;

@@ -10,6 +10,13 @@ std::vector<std::string> caveats_of(const figures& found) {
   constexpr double sustained_share = 0.95;
   std::vector<std::string> all;
   if (found.parts.size() > 1) all.emplace_back("The chain changed during the run.");
+  if (found.parts.size() <= 1 && found.has_system_changed)
+    all.emplace_back(
+        "The system's replicas or settings changed during the run, so its guarantees may have been weaker for a time.");
+  if (!found.survey_problem.empty())
+    all.push_back("The system did not report its replicas and settings, so its guarantees may have been weaker (" +
+                  found.survey_problem + ").");
+  if (found.evicted_keys != 0) all.push_back("The server has evicted " + std::to_string(found.evicted_keys) + " keys.");
   if (const std::uint64_t failed = total_of(found.failed))
     all.push_back(std::to_string(failed) +
                   " operations failed. They count neither as throughput nor in the percentiles.");
@@ -23,8 +30,8 @@ std::vector<std::string> caveats_of(const figures& found) {
                   " operations were due but never sent. The percentiles of this "
                   "rate include their wait until the end, so they are lower bounds.");
   if (found.is_generator_busy())
-    all.push_back("The load generator used " + std::to_string(std::llround(100 * found.processor_share)) +
-                  " % of a CPU, so the system may be faster. Run several generators at once.");
+    all.push_back("A thread of the load generator used " + std::to_string(std::llround(100 * found.busiest_share)) +
+                  " % of a CPU, so the system may be faster: raise --threads if this host has idle CPUs.");
   if (found.lacks_cpu())
     all.emplace_back(
         "The load generator waited for a CPU for more than a quarter of the time, so it may have been a limit.");
@@ -34,7 +41,7 @@ std::vector<std::string> caveats_of(const figures& found) {
   if (found.is_generator_late())
     all.push_back("The load generator itself sent 1 % of the operations " +
                   to_milliseconds(found.lateness.quantile(990)) +
-                  " late or more, which inflates the percentiles. Give it a CPU of its own.");
+                  " late or more, which inflates the percentiles: give it a CPU of its own.");
   return all;
 }
 

@@ -22,6 +22,48 @@ authority_options ask_authority(control::client& agent, artillery::duration time
           .key_file = field_text(reply, "key_file")};
 }
 
+/// Throws if the agent knows of no chain.
+chain_state state_in(const json& status) {
+  const json& root = status.at("chain");
+  const bool has_table = status.contains("chains");
+  const std::size_t replicas = root.value("replicas", json::array()).size();
+  if (has_table ? field_text(root, "state") != "formed" : replicas == 0)
+    throw failure{
+        exit_code::failed,
+        "the agent has no chain yet: `artillery status` says why, and `artillery status --wait` waits for one"};
+  if (!has_table) return {replicas, replicas, field_text(root, "storage") != "memory", root.at("epoch")};
+  chain_state state{.replicas = SIZE_MAX, .is_durable = true};
+  for (const json& each : status.at("chains").at("chains")) {
+    const std::size_t copies = each.value("copies", each.at("replicas").size());
+    state.replicas = std::min(state.replicas, copies);
+    state.replicas_most = std::max(state.replicas_most, copies);
+    state.is_durable = state.is_durable && each.value("durable", false);
+    state.epoch_sum += each.at("epoch").get<std::uint64_t>();
+  }
+  return state;
+}
+
+/// Takes this agent as typical of those that have replicas. One without any says nothing about the room.
+target_limits limits_in(const json& status, std::uint64_t objects) {
+  const bool has_table = status.contains("chains");
+  const json chains = has_table ? status.at("chains").at("chains") : json::array({status.at("chain")});
+  target_limits limits{.connections_per_client =
+                           state_in(status).replicas * std::min<std::uint64_t>(chains.size(), objects)};
+  std::uint64_t held = 0;
+  for (const json& chain : chains) {
+    for (const json& replica : chain.at("replicas"))
+      held += (has_table ? replica : replica.at("id")) == status.at("id") ? 1U : 0U;
+  }
+  if (held == 0 || !status.contains("memory")) return limits;
+  const auto number = [&status](const char* name) { return status.at("memory").at(name).get<std::uint64_t>(); };
+  limits.limit_room(number("objects_bytes_max") / held * chains.size(), number("objects_bytes") / held * chains.size(),
+                    "the agents' memory");
+  limits.limit_room(number("store_bytes_max") * chains.size(),
+                    has_table ? 0 : status.at("replica").value("memory_bytes", std::uint64_t{0}),
+                    "the agents' --memory-max");
+  return limits;
+}
+
 }  // namespace
 
 chain_location find_chain(const bench_options& options) {
@@ -34,12 +76,12 @@ chain_location find_chain(const bench_options& options) {
   for (const json& each : status.at("chain").value("replicas", json::array())) {
     if (const auto at = artillery::parse_endpoint(field_text(each, "address"))) found.chain.replicas.push_back(*at);
   }
-  const bool has_table = status.contains("chains");
-  if (has_table ? field_text(status.at("chain"), "state") != "formed" : found.chain.replicas.empty())
-    throw failure{
-        exit_code::failed,
-        "the agent has no chain yet: `artillery status` says why, and `artillery status --wait` waits for one"};
-  if (!has_table) return found;
+  found.state = state_in(status);
+  found.ask_state = [common = options.common] {
+    return state_in(control::client{common.socket_path()}.request({{"op", "status"}}, common.timeout).head);
+  };
+  found.limits = limits_in(status, options.objects);
+  if (!status.contains("chains")) return found;
   if (options.read_at != read_place::any)
     throw failure{exit_code::failed, "--read-at: needs one chain with its own voters: leave the option out"};
   const json& chains = status.at("chains");
@@ -48,8 +90,6 @@ chain_location find_chain(const bench_options& options) {
                 .root = found.chain.replicas,
                 .table = open_authority(ask_authority(agent, options.common.timeout)),
                 .value_size_max = found.chain.value_size_max};
-  found.copies = chains.at("copies").get<std::size_t>();
-  found.is_durable = chains.at("chains").front().value("durable", false);
   return found;
 }
 

@@ -50,6 +50,7 @@ results::run result_rows(const bench_options& wanted, const run_outcome& outcome
   run.context.commit = build_commit();
   run.context.compiler = own_compiler;
   run.context.optimization = own_optimization;
+  run.context.measured = outcome.measured;
   run.context.error = outcome.ended_early;
   for (const figures& each : outcome.measurements)
     run.add(row_of(wanted, weakest_system({&each, 1}, outcome.system), each));

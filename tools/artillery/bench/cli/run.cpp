@@ -2,12 +2,14 @@
 
 #include <cmath>
 #include <csignal>
+#include <mutex>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <utility>
 
 #include "artillery/logging.hpp"
 #include "bench/cli/chain_lookup.hpp"
+#include "bench/cli/preconditions.hpp"
 #include "bench/cli/summary.hpp"
 #include "bench/cli/ycsb_summary.hpp"
 #include "bench/load.hpp"
@@ -22,11 +24,29 @@ namespace {
 
 /// Prints each warning once, although all clients have the same.
 artillery::log_sink distinct_warnings() {
-  return [seen = std::make_shared<std::set<std::string>>()](artillery::log_level level, std::string_view /*component*/,
-                                                            std::string_view text) {
+  return [seen = std::make_shared<std::set<std::string>>(), mutex = std::make_shared<std::mutex>()](
+             artillery::log_level level, std::string_view /*component*/, std::string_view text) {
     if (level < artillery::log_level::warning) return;
+    const std::scoped_lock lock{*mutex};
     if (const auto [at, is_new] = seen->emplace(text); is_new) output::print_message(*at);
   };
+}
+
+/// The opener throws if the run does not fit the target.
+target_opener opener_of(const bench_options& options) {
+  const bool is_peer = !options.peer.address.empty();
+  const artillery::replication::client_options native{distinct_warnings(), read_keys(options.key_file)};
+  return [&options, is_peer, native](asio::io_context& io, const run_scope& scope) {
+    std::unique_ptr<target> opened = is_peer ? open_peer(io, options.peer, scope, options.consistency)
+                                             : open_chain(io, find_chain(options), native, options, scope);
+    require_room(options, opened->limits());
+    require_open_files(options, opened->limits());
+    return opened;
+  };
+}
+
+double unix_seconds() {
+  return std::chrono::duration<double>{std::chrono::system_clock::now().time_since_epoch()}.count();
 }
 
 std::string progress_text(const pace& limits, const figures& found, artillery::duration passed) {
@@ -58,18 +78,24 @@ load::observer progress_of(const bench_options& options, std::string work, const
 void measure_each_rate(const bench_options& options, load& generator, run_outcome& into) {
   for (const std::uint64_t rate : options.rates.empty() ? std::vector<std::uint64_t>{0} : options.rates) {
     if (const pace warmup{rate, options.warmup}; options.warmup.count() != 0)
-      into.ended_early = generator.measure(warmup, progress_of(options, "warming up", warmup)).ended_early;
+      into.ended_early = generator.warm_up(warmup, progress_of(options, "warming up", warmup)).ended_early;
     if (!into.ended_early.empty()) return;
     const pace measured{rate, options.length, options.operations};
+    const double from = into.measured ? into.measured->from : unix_seconds();
     into.measurements.push_back(generator.measure(measured, progress_of(options, "measuring", measured)));
-    into.ended_early = into.measurements.back().ended_early;
+    into.measured = {from, unix_seconds()};
+    figures& found = into.measurements.back();
+    if (found.evicted_keys != 0 && !options.peer.allows_eviction)
+      found.ended_early = "the server has evicted " + std::to_string(found.evicted_keys) +
+                          " keys, also of other clients: its maxmemory settings have changed during the run";
+    into.ended_early = found.ended_early;
     if (!into.ended_early.empty()) return;
   }
 }
 
 std::string explain_remains(const bench_options& options, const load& generator) {
   const std::string& prefix = generator.prefix();
-  if (options.mix.follows_ycsb || !options.peer.address.empty())
+  if (options.mix.follows_ycsb || !options.peer.address.empty() || generator.objects() == 0)
     return "Keys that begin with " + prefix + " may remain";
   return "The objects " + prefix + "0 to " + prefix + std::to_string(generator.objects() - 1) +
          " may remain in the chain";
@@ -83,29 +109,48 @@ void print_outcome(const bench_options& options, const run_outcome& outcome) {
   output::write(ycsb_summary(outcome));
 }
 
+/// Loads, measures and erases. Returns what went wrong, or an empty text.
+std::string run_phases(const bench_options& options, load& generator, run_outcome& outcome) {
+  outcome.loading =
+      generator.fill(progress_of(options, "loading " + generator.prefix(), {.operations = options.objects}));
+  outcome.ended_early = outcome.loading.ended_early;
+  if (outcome.ended_early.empty()) measure_each_rate(options, generator, outcome);
+  if (options.keeps_objects) {
+    output::print_message("the keys that begin with " + generator.prefix() + " remain (--no-erase)");
+    return outcome.ended_early;
+  }
+  const bool may_write_later = generator.awaits_replies();
+  const figures erasing = generator.erase(progress_of(options, "erasing", {.operations = generator.objects()}));
+  std::string problem = outcome.ended_early.empty() ? erasing.ended_early : outcome.ended_early;
+  if (may_write_later || !erasing.ended_early.empty()) problem += '\n' + explain_remains(options, generator);
+  return problem;
+}
+
 }  // namespace
 
 exit_code run_bench(const bench_options& options) {
   for (const std::string& each : options.notes) output::print_message("note: " + each);
-  const auto open = [&options](asio::io_context& io, const run_scope& scope) {
-    if (!options.peer.address.empty()) return open_peer(io, options.peer, scope, options.consistency);
-    chain_location at = find_chain(options);
-    return open_chain(io, std::move(at), {distinct_warnings(), read_keys(options.key_file)}, options, scope);
-  };
-  load generator{options, open};
+  require_memory(options, process_memory_limit());
+  load generator{options, opener_of(options), [&options](const load& stopping) {
+                   if (options.keeps_objects) return;
+                   output::print_message("deleting the keys that begin with " + stopping.prefix() +
+                                         "; another Ctrl-C leaves them");
+                 }};
   // Ctrl-C also ends a program that reads the progress from a pipe. The objects must still be erased.
   const auto on_broken_pipe = std::signal(SIGPIPE, SIG_IGN);
-  const figures loading = generator.fill(progress_of(options, "loading", {.operations = options.objects}));
-  run_outcome outcome{.system = generator.describe(), .loading = loading, .ended_early = loading.ended_early};
-  if (loading.ended_early.empty()) measure_each_rate(options, generator, outcome);
-
-  // Erase first: the process ends if nobody reads its output.
-  const bool may_write_later = generator.awaits_replies();
-  const figures erasing = generator.erase(progress_of(options, "erasing", {.operations = generator.objects()}));
+  run_outcome outcome{.system = generator.describe(), .loading = {}, .prefix = generator.prefix()};
+  std::string problem;
+  try {
+    problem = run_phases(options, generator, outcome);
+  } catch (const std::exception& error) {
+    const bool lacks_memory = dynamic_cast<const std::bad_alloc*>(&error) != nullptr;
+    throw failure{exit_code::failed,
+                  std::string{lacks_memory ? "out of memory: lower --value-size, --clients or --depth" : error.what()} +
+                      "\nKeys that begin with " + generator.prefix() + " may remain"};
+  }
+  // Printing comes last: the process ends if nobody reads its output.
   std::signal(SIGPIPE, on_broken_pipe);
-  std::string problem = outcome.ended_early.empty() ? erasing.ended_early : outcome.ended_early;
-  if (may_write_later || !erasing.ended_early.empty()) problem += '\n' + explain_remains(options, generator);
-  if (loading.ended_early.empty()) print_outcome(options, outcome);
+  if (outcome.loading.ended_early.empty()) print_outcome(options, outcome);
   if (!problem.empty()) throw failure{exit_code::failed, problem};
   return exit_code::done;
 }

@@ -37,6 +37,7 @@ nlohmann::json options_report(const bench_options& wanted) {
                          {"seed", wanted.seed},
                          {"timeout", to_text(wanted.common.timeout)}};
   if (wanted.peer.address.empty()) options["read-at"] = read_place_names.at(static_cast<std::size_t>(wanted.read_at));
+  if (wanted.threads != 1) options["threads"] = wanted.threads;
   if (wanted.length) options["duration"] = to_text(*wanted.length);
   if (wanted.operations) options["operations"] = *wanted.operations;
   if (wanted.warmup.count() != 0) options["warmup"] = to_text(wanted.warmup);
@@ -52,6 +53,7 @@ std::string repeating_command(const bench_options& wanted) {
   if (wanted.mix.follows_ycsb) {
     for (const auto& each : properties_of(wanted.mix, wanted.record)) line += " -p " + each.first + '=' + each.second;
   }
+  if (wanted.keeps_objects) line += " --no-erase";
   if (!wanted.key_file.empty()) line += " --key FILE";
   return wanted.peer.address.empty() ? line : line + peer_arguments(wanted.peer);
 }

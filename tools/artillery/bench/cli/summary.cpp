@@ -52,19 +52,24 @@ json with_percentiles(json row, const latencies& of) {
   return row;
 }
 
-json part_report(const part& one, std::uint64_t rate) {
+/// The percentiles of the last part include the operations that were never sent.
+json part_report(const part& one, const figures& found) {
+  const bool is_last = &one == &found.parts.back();
   json rows = json::array();
-  const auto add = [&](std::string_view name, const latencies& of) {
+  const auto add = [&](std::string_view name, latencies of, const latencies& unsent) {
+    const std::uint64_t count = of.count();
+    if (is_last) of.add(unsent);
     if (of.count() == 0) return;
-    const double per_second = static_cast<double>(of.count()) / seconds_in(one.until - one.from);
-    rows.push_back(with_percentiles({{"operation", name}, {"count", of.count()}, {"per_second", per_second}}, of));
+    const double per_second = static_cast<double>(count) / seconds_in(one.until - one.from);
+    rows.push_back(with_percentiles({{"operation", name}, {"count", count}, {"per_second", per_second}}, of));
   };
-  for (std::size_t i = 0; i < operation_names.size(); ++i) add(operation_names[i], one.by_operation[i]);
-  add("all", one.all());
+  for (std::size_t i = 0; i < operation_names.size(); ++i)
+    add(operation_names[i], one.by_operation[i], found.unsent_of(i));
+  add("all", one.all(), found.unsent);
   json report{{"from_s", seconds_in(one.from)},  {"until_s", seconds_in(one.until)}, {"epoch", one.system.epoch},
               {"replicas", one.system.replicas}, {"durable", one.system.is_durable}, {"operations", std::move(rows)}};
   if (one.system.chains != 0) report["chains"] = one.system.chains;
-  if (rate != 0) report["rate"] = rate;
+  if (found.rate != 0) report["rate"] = found.rate;
   return report;
 }
 
@@ -149,7 +154,7 @@ json summary_of(const bench_options& wanted, const run_outcome& outcome) {
   std::uint64_t absent = 0;
   double processor_share = 0;
   for (const figures& found : outcome.measurements) {
-    for (const part& one : found.parts) parts.push_back(part_report(one, found.rate));
+    for (const part& one : found.parts) parts.push_back(part_report(one, found));
     measurements.push_back(measurement_report(found));
     absent += total_of(found.absent);
     processor_share = std::max(processor_share, found.processor_share);
@@ -164,6 +169,7 @@ json summary_of(const bench_options& wanted, const run_outcome& outcome) {
                {"system", {{"name", system.name}, {"version", system.version}, {"guarantees", system.guarantees}}},
                {"description", load_title(wanted)},
                {"notes", wanted.notes},
+               {"prefix", outcome.prefix},
                {"loading_s", seconds_in(outcome.loading.length())},
                {"ended_early", outcome.ended_early.empty() ? json(nullptr) : json(outcome.ended_early)},
                {"absent", absent},

@@ -19,8 +19,8 @@ constexpr std::array proportion_names{"readproportion", "updateproportion", "ins
 constexpr std::array default_proportions{0.95, 0.05, 0.0, 0.0, 0.0};
 constexpr double weight_max = 1e9;
 constexpr std::array<std::string_view, 2> insert_orders{"hashed", "ordered"};
-constexpr std::array<std::string_view, 2> workload_classes{"site.ycsb.workloads.CoreWorkload",
-                                                           "com.yahoo.ycsb.workloads.CoreWorkload"};
+constexpr std::array<std::string_view, 3> workload_classes{"site.ycsb.workloads.CoreWorkload",
+                                                           "com.yahoo.ycsb.workloads.CoreWorkload", "core"};
 
 class ycsb_interpreter {
 public:

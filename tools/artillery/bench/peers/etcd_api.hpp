@@ -23,6 +23,10 @@ inline constexpr unsigned header_member_id = 2;
 inline constexpr unsigned range_kvs = 2;
 inline constexpr unsigned status_version = 2;
 inline constexpr unsigned status_leader = 4;
+inline constexpr unsigned status_size_in_use = 9;
+inline constexpr unsigned status_is_learner = 10;
+inline constexpr unsigned status_size_quota = 12;  ///< only in newer versions
 inline constexpr unsigned member_list_members = 2;
+inline constexpr unsigned member_is_learner = 5;
 
 }  // namespace tool::bench::etcd_api

@@ -17,6 +17,8 @@ namespace tool::bench {
 namespace {
 
 constexpr std::size_t response_size_max = std::size_t{1} << 30U;
+/// A server that takes only a few calls on each connection refuses the others of a deep pipeline many times.
+constexpr unsigned refusals_max = 300;
 
 std::string_view text_at(const std::uint8_t* data, std::size_t size) {
   return {reinterpret_cast<const char*>(data), size};
@@ -29,9 +31,11 @@ nghttp2_nv header(std::string_view name, std::string_view value) {
 }
 
 struct grpc_call {
+  std::string method;
   grpc_channel::handler handler;
   bool is_streaming = false;
   std::string request;  ///< with its framing
+  unsigned refusals = 0;
   std::size_t sent = 0;
   std::string response = {};        ///< bytes that the handler has not received yet
   std::string status = {};          ///< the trailer grpc-status
@@ -40,6 +44,11 @@ struct grpc_call {
   bool has_ended = false;
   bool is_ready = false;  ///< it is in the list of calls whose handlers are due
   std::list<grpc_call>::iterator position = {};
+
+  /// Returns the call as it was before it was sent.
+  [[nodiscard]] grpc_call take_for_retry() {
+    return {std::move(method), std::move(handler), is_streaming, std::move(request), refusals + 1};
+  }
 
   /// Explains an end other than a unary call's success.
   [[nodiscard]] std::string error() const {
@@ -73,28 +82,26 @@ int on_header(nghttp2_session* http, const nghttp2_frame* frame, const std::uint
   return 0;
 }
 
-/// gRPC asks a client to reset a stream whose trailers arrive before the request has ended.
-int on_frame(nghttp2_session* http, const nghttp2_frame* frame, void* /*self*/) {
-  const bool has_trailers = frame->hd.type == NGHTTP2_HEADERS && (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
-  if (!has_trailers || nghttp2_session_get_stream_local_close(http, frame->hd.stream_id) != 0) return 0;
-  return nghttp2_submit_rst_stream(http, NGHTTP2_FLAG_NONE, frame->hd.stream_id, NGHTTP2_NO_ERROR);
-}
-
 }  // namespace
 
 /// nghttp2's callbacks only record what arrives. Handlers run afterwards, since they may throw or start calls.
 class grpc_channel::session final : public request_stream {
 public:
-  session(asio::io_context& io, const server_address& server, artillery::duration timeout)
-      : request_stream{io, server, timeout}, authority_{server.text()} {
+  session(grpc_channel& owner, asio::io_context& io, const server_address& server, artillery::duration timeout)
+      : request_stream{io, server, timeout}, owner_{owner}, authority_{server.text()} {
     nghttp2_session_callbacks* callbacks = nullptr;
     if (nghttp2_session_callbacks_new(&callbacks) != 0) throw std::bad_alloc{};
     nghttp2_session_callbacks_set_on_header_callback(callbacks, on_header);
     nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, on_frame);
     nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data);
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_close);
+    nghttp2_option* options = nullptr;
+    int error = nghttp2_option_new(&options);
+    // The server's limit of streams is unknown until its SETTINGS arrive. nghttp2 queues the calls above the limit.
+    if (error == 0) nghttp2_option_set_peer_max_concurrent_streams(options, 1);
     nghttp2_session* http = nullptr;
-    const int error = nghttp2_session_client_new(&http, callbacks, this);
+    if (error == 0) error = nghttp2_session_client_new2(&http, callbacks, this, options);
+    nghttp2_option_del(options);
     nghttp2_session_callbacks_del(callbacks);
     if (error != 0) throw std::bad_alloc{};
     http_.reset(http);
@@ -107,20 +114,41 @@ public:
       throw std::bad_alloc{};
   }
 
-  void start(std::string_view method, grpc_call call) {
+  /// Each call uses up a stream id.
+  [[nodiscard]] bool takes_calls() const {
+    return http_ && !has_failed() && !has_goaway_ && nghttp2_session_get_next_stream_id(http_.get()) <= INT32_MAX;
+  }
+
+  void start(grpc_call call) {
     if (!call.is_streaming) ++unary_calls_;
     const auto added = calls_.insert(calls_.end(), std::move(call));
     added->position = added;
     write_soon();
     if (!http_) return;
-    const std::array headers{header(":method", "POST"), header(":scheme", "http"),
-                             header(":path", method),   header(":authority", authority_),
-                             header("te", "trailers"),  header("content-type", "application/grpc")};
+    const std::array headers{header(":method", "POST"),      header(":scheme", "http"),
+                             header(":path", added->method), header(":authority", authority_),
+                             header("te", "trailers"),       header("content-type", "application/grpc")};
     const nghttp2_data_provider body{{.ptr = &*added}, copy_request};
     check(nghttp2_submit_request(http_.get(), nullptr, headers.data(), headers.size(), &body, &*added));
   }
 
 private:
+  static int on_frame(nghttp2_session* http, const nghttp2_frame* frame, void* self) {
+    if (frame->hd.type == NGHTTP2_GOAWAY) static_cast<session*>(self)->on_goaway(frame->goaway);
+    // gRPC asks a client to reset a stream whose trailers arrive before the request has ended.
+    const bool has_trailers = frame->hd.type == NGHTTP2_HEADERS && (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
+    if (!has_trailers || nghttp2_session_get_stream_local_close(http, frame->hd.stream_id) != 0) return 0;
+    return nghttp2_submit_rst_stream(http, NGHTTP2_FLAG_NONE, frame->hd.stream_id, NGHTTP2_NO_ERROR);
+  }
+
+  /// nghttp2 ends the streams that the server will not process with REFUSED_STREAM. The others complete.
+  void on_goaway(const nghttp2_goaway& frame) {
+    if (frame.error_code == NGHTTP2_NO_ERROR)
+      has_goaway_ = true;
+    else
+      fail(std::string{"the server ended the HTTP/2 session: "} + nghttp2_http2_strerror(frame.error_code));
+  }
+
   static int on_data(nghttp2_session* http, std::uint8_t /*flags*/, std::int32_t stream, const std::uint8_t* data,
                      std::size_t size, void* self) {
     grpc_call* call = call_of(http, stream);
@@ -176,7 +204,8 @@ private:
       if (!check(size)) return;
       output() += text_at(data, static_cast<std::size_t>(size));
     }
-    if (nghttp2_session_check_request_allowed(http_.get()) != 0) return;
+    if (!takes_calls() && calls_.empty()) return fail("the session is over");
+    if (has_goaway_ || nghttp2_session_want_read(http_.get()) != 0) return;
     fail("the server ended the HTTP/2 session, or uses another protocol");
     ready_.clear();  // these calls fail with the channel
   }
@@ -184,7 +213,9 @@ private:
   void deliver(grpc_call& call) {
     call.is_ready = false;
     std::string_view rest = call.response;
-    if (call.is_streaming) {
+    if (call.reset_code == NGHTTP2_REFUSED_STREAM && retry(call)) {
+      if (!call.is_streaming) --unary_calls_;
+    } else if (call.is_streaming) {
       while (const auto message = take_grpc_message(rest)) notify(call, {.message = *message});
       call.response.erase(0, call.response.size() - rest.size());
       if (!call.has_ended) return;
@@ -200,6 +231,13 @@ private:
     calls_.erase(call.position);
   }
 
+  /// Returns whether the channel has taken the call over.
+  bool retry(grpc_call& call) {
+    if (is_closed() || call.refusals == refusals_max) return false;
+    owner_.current().start(call.take_for_retry());
+    return true;
+  }
+
   void notify(const grpc_call& call, const grpc_reply& reply) const {
     if (!is_closed()) call.handler(reply);
   }
@@ -208,33 +246,49 @@ private:
 
   void fail_requests(std::string_view reason) override {
     http_.reset();  // it points to the calls
-    for (const grpc_call& call : std::exchange(calls_, {})) notify(call, {.error = reason, .is_lost = true});
+    for (grpc_call& call : std::exchange(calls_, {})) {
+      // After GOAWAY, the server may close the connection while calls still wait for a stream.
+      if (!has_goaway_ || call.sent != 0 || !retry(call)) notify(call, {.error = reason, .is_lost = true});
+    }
   }
 
+  grpc_channel& owner_;  ///< valid until `close`
   std::string authority_;
   std::list<grpc_call> calls_;
   std::vector<grpc_call*> ready_;
   std::size_t unary_calls_ = 0;
+  bool has_goaway_ = false;
   std::unique_ptr<nghttp2_session, void (*)(nghttp2_session*)> http_{nullptr, nghttp2_session_del};  ///< null if failed
 };
 
 grpc_channel::grpc_channel(asio::io_context& io, const server_address& server, artillery::duration timeout)
-    : session_{std::make_shared<session>(io, server, timeout)} {
-  session_->open();
+    : connect_{[this, &io, server, timeout] { return std::make_shared<session>(*this, io, server, timeout); }} {
+  current();
 }
 
 grpc_channel::~grpc_channel() {
-  session_->close();
+  for (const auto& each : sessions_) each->close();
+}
+
+grpc_channel::session& grpc_channel::current() {
+  if (sessions_.empty() || !sessions_.back()->takes_calls()) {
+    // A session that has work left is also owned by its pending operations.
+    std::erase_if(sessions_, [](const auto& each) { return each.use_count() == 1; });
+    sessions_.emplace_back(connect_())->open();
+  }
+  return *sessions_.back();
 }
 
 void grpc_channel::call(std::string_view method, std::string request, handler done) {
-  session_->start(method, {.handler = std::move(done), .request = frame_grpc_message(std::move(request))});
+  current().start(
+      {.method = std::string{method}, .handler = std::move(done), .request = frame_grpc_message(std::move(request))});
 }
 
 void grpc_channel::open_stream(std::string_view method, const std::vector<std::string>& requests, handler each) {
   std::string framed;
   for (const std::string& request : requests) framed += frame_grpc_message(request);
-  session_->start(method, {.handler = std::move(each), .is_streaming = true, .request = std::move(framed)});
+  current().start(
+      {.method = std::string{method}, .handler = std::move(each), .is_streaming = true, .request = std::move(framed)});
 }
 
 }  // namespace tool::bench

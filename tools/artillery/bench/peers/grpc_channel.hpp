@@ -22,8 +22,8 @@ struct grpc_reply {
   bool is_lost = false;         ///< the connection has failed, so `error` is not from the server
 };
 
-/// A gRPC channel over one HTTP/2 connection without TLS, for one thread. It connects in the background and never
-/// reconnects.
+/// A gRPC channel over HTTP/2 without TLS, for one thread. It connects in the background, and again for the next call
+/// after GOAWAY or a failure. It sends a call again only if the server has certainly not processed it.
 ///
 /// The calls of one turn of the event loop are sent in one write. A handler is never called from `call` or
 /// `open_stream`, or after destruction. A handler's exception leaves `io.run()`.
@@ -45,7 +45,12 @@ public:
 
 private:
   class session;
-  std::shared_ptr<session> session_;
+
+  /// Returns the session for new calls.
+  session& current();
+
+  std::function<std::shared_ptr<session>()> connect_;
+  std::vector<std::shared_ptr<session>> sessions_;  ///< all but the last only complete their calls
 };
 
 }  // namespace tool::bench

@@ -10,7 +10,7 @@ namespace tool::bench {
 std::unique_ptr<target> open_peer(asio::io_context& io, const peer_options& options, const run_scope& scope,
                                   const artillery::replication::consistency& level) {
   const peer_url url = parse_peer_url(options.address);
-  if (url.protocol == peer_protocol::redis) return open_redis(io, url.servers.front(), scope, options.wait);
+  if (url.protocol == peer_protocol::redis) return open_redis(io, url.servers.front(), scope, options);
   if (options.wait != redis_wait::automatic)
     throw failure{exit_code::wrong_use, "--redis-wait: does not apply to etcd: leave the option out"};
   // A serializable read has no bound on its staleness, so the bounded levels need linearizable reads.
@@ -24,7 +24,7 @@ std::string peer_arguments(const peer_options& options) {
   std::string words = " --target " + quote + options.address + quote;
   if (options.wait != redis_wait::automatic)
     words.append(" --redis-wait ").append(redis_wait_names.at(static_cast<std::size_t>(options.wait)));
-  return words;
+  return options.allows_eviction ? words + " --allow-eviction" : words;
 }
 
 }  // namespace tool::bench

@@ -23,6 +23,7 @@ inline constexpr std::array<std::string_view, 4> redis_wait_names{"auto", "none"
 struct peer_options {
   std::string address;  ///< the URL of --target, which has no password; empty for the agent's cluster
   redis_wait wait = redis_wait::automatic;
+  bool allows_eviction = false;
 };
 
 /// Asks the servers what they guarantee, and blocks until they answer. Throws `failure`.

@@ -5,6 +5,7 @@
 
 #include "exit_code.hpp"
 #include "net/host/host_lookup.hpp"
+#include "notation.hpp"
 
 namespace tool::bench {
 namespace {
@@ -28,6 +29,7 @@ peer_protocol protocol_of(std::string_view scheme) {
 
 peer_url parse_peer_url(std::string_view text) {
   const std::size_t scheme_size = text.find("://");
+  if (parse_number(text)) refuse_url(std::string{expected_urls} + ". For operations per second, use --rate");
   if (scheme_size == std::string_view::npos) refuse_url(expected_urls);
   peer_url url{protocol_of(text.substr(0, scheme_size)), {}};
   const bool is_redis = url.protocol == peer_protocol::redis;

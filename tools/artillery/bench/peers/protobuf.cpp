@@ -30,6 +30,25 @@ std::optional<std::uint64_t> take_value_or_size(std::string_view& input, std::ui
   return std::nullopt;
 }
 
+struct field_value {
+  std::uint64_t field;
+  std::uint64_t number;
+  std::string_view bytes;
+};
+
+std::optional<field_value> take_field(std::string_view& input) noexcept {
+  const auto tag = take_varint(input);
+  if (!tag) return std::nullopt;
+  const std::uint64_t type = *tag & 7U;
+  const auto value = take_value_or_size(input, type);
+  if (!value) return std::nullopt;
+  const std::uint64_t size = type == varint ? 0 : *value;
+  if (size > input.size()) return std::nullopt;
+  const field_value taken{*tag >> 3U, type == varint ? *value : 0, input.substr(0, size)};
+  input.remove_prefix(size);
+  return taken;
+}
+
 }  // namespace
 
 writer& writer::bytes(unsigned field, std::string_view value) {
@@ -57,17 +76,19 @@ void writer::append_varint(std::uint64_t value) {
 std::optional<occurrences> find(std::string_view message, unsigned field) noexcept {
   occurrences found;
   while (!message.empty()) {
-    const auto tag = take_varint(message);
-    if (!tag) return std::nullopt;
-    const std::uint64_t type = *tag & 7U;
-    const auto value = take_value_or_size(message, type);
-    if (!value) return std::nullopt;
-    const std::uint64_t size = type == varint ? 0 : *value;
-    if (size > message.size()) return std::nullopt;
-    if (*tag >> 3U == field) found = {found.count + 1, type == varint ? *value : 0, message.substr(0, size)};
-    message.remove_prefix(size);
+    const auto next = take_field(message);
+    if (!next) return std::nullopt;
+    if (next->field == field) found = {found.count + 1, next->number, next->bytes};
   }
   return found;
+}
+
+std::vector<std::string_view> find_each(std::string_view message, unsigned field) {
+  std::vector<std::string_view> values;
+  while (const auto next = take_field(message)) {
+    if (next->field == field) values.push_back(next->bytes);
+  }
+  return values;
 }
 
 }  // namespace tool::bench::protobuf

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 /// The part of the Protocol Buffers encoding that etcd's messages need.
 namespace tool::bench::protobuf {
@@ -34,5 +35,7 @@ struct occurrences {
 
 /// Finds a field. Returns nothing if the message is malformed.
 [[nodiscard]] std::optional<occurrences> find(std::string_view message, unsigned field) noexcept;
+/// Returns the values of a repeated field that is not a number, as far as the message is well formed.
+[[nodiscard]] std::vector<std::string_view> find_each(std::string_view message, unsigned field);
 
 }  // namespace tool::bench::protobuf

@@ -19,7 +19,8 @@ std::string explain_redis_error(const resp_reply& reply) {
 resp_connection::handler report_to(reply_handler& then) {
   return [&then](const resp_reply& reply) {
     if (!reply.error.empty()) return then.failed(explain_redis_error(reply));
-    then.succeeded(reply.parts.size() - reply.nulls);
+    // Each key of a scan is in the index, so a single null is a miss there, too.
+    then.succeeded(reply.nulls == 0 ? reply.parts.size() : 0);
   };
 }
 

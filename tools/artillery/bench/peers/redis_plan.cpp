@@ -1,5 +1,7 @@
 #include "bench/peers/redis_plan.hpp"
 
+#include <algorithm>
+
 #include "admin/text/printable.hpp"
 #include "exit_code.hpp"
 #include "notation.hpp"
@@ -16,19 +18,48 @@ std::string info_field(const redis_facts& facts, const std::string& name) {
   return artillery::admin::printable(rest.substr(0, rest.find_first_of("\r\n")), columns_max);
 }
 
+std::uint64_t info_number(const redis_facts& facts, const std::string& name) {
+  return parse_number(info_field(facts, name)).value_or(0);
+}
+
+bool is_artillery(const redis_facts& facts) {
+  return !info_field(facts, "artillery_version").empty();
+}
+
+bool has_append_only_file(const redis_facts& facts) {
+  return info_field(facts, "aof_enabled") == "1";
+}
+
+bool always_syncs(const redis_facts& facts) {
+  return has_append_only_file(facts) && facts.appendfsync == "always" && !facts.skips_fsync_in_rewrites;
+}
+
+bool can_evict(const redis_facts& facts) {
+  return info_number(facts, "maxmemory") != 0 && info_field(facts, "maxmemory_policy") != "noeviction";
+}
+
+/// A replica that still receives its first copy is connected, but has no writes.
+std::size_t online_replicas(const redis_facts& facts) {
+  constexpr std::uint64_t replicas_max = 1000;
+  const std::uint64_t connected = std::min(info_number(facts, "connected_slaves"), replicas_max);
+  std::size_t online = 0;
+  for (std::uint64_t i = 0; i < connected; ++i) {
+    const std::string line = info_field(facts, "slave" + std::to_string(i));
+    if (line.empty() || line.find("state=online") != std::string::npos) ++online;
+  }
+  return online;
+}
+
 /// artillery replies when all replicas have a write, so WAIT would add nothing.
-redis_plan plan_for_artillery(const redis_facts& facts, redis_wait wait, const run_scope& scope, std::size_t copies) {
+void plan_for_artillery(const redis_facts& facts, redis_wait wait, const run_scope& scope, redis_plan& plan) {
   if (scope.has_scans)
     throw failure{exit_code::failed,
                   "scans need a sorted set, which artillery's Redis port lacks: leave out --target, or choose a "
                   "workload without scans"};
   if (wait == redis_wait::fsync)
     throw failure{exit_code::failed, "--redis-wait fsync: artillery's Redis port has no WAITAOF: leave the option out"};
-  return {.description = {.name = "artillery, Redis port",
-                          .version = info_field(facts, "artillery_version"),
-                          .guarantees = "Writes: acknowledged by every replica (" + std::to_string(copies) +
-                                        "); fsync unknown. Reads: linearizable.",
-                          .replicas = copies}};
+  plan.limits.limit_room(info_number(facts, "maxmemory") * std::max<std::uint64_t>(1, info_number(facts, "chains")),
+                         info_number(facts, "used_memory_dataset"), "the agents' --memory-max");
 }
 
 void require_single_primary(const redis_facts& facts) {
@@ -42,51 +73,95 @@ void require_single_primary(const redis_facts& facts) {
                   "--target: INFO does not report a primary: give a primary, not a Sentinel or proxy"};
 }
 
-std::string redis_guarantees(const redis_plan& plan, std::size_t replicas, const std::string& persistence) {
+void plan_for_redis(const redis_facts& facts, const peer_options& wanted, redis_plan& plan) {
+  require_single_primary(facts);
+  if (can_evict(facts) && !wanted.allows_eviction)
+    throw failure{exit_code::failed,
+                  "the server has maxmemory with the policy " + info_field(facts, "maxmemory_policy") +
+                      ", so the load could evict the keys of other clients. Set `maxmemory-policy noeviction`, or "
+                      "accept that with --allow-eviction"};
+  const std::size_t replicas = online_replicas(facts);
+  if (wanted.wait == redis_wait::fsync &&
+      !(facts.has_waitaof && has_append_only_file(facts) && facts.appendfsync != "no"))
+    throw failure{exit_code::failed,
+                  "--redis-wait fsync: needs WAITAOF (Valkey, or Redis 7.2), `appendonly yes`, and an appendfsync "
+                  "other than `no`. Change the server, or leave the option out"};
+  if (wanted.wait == redis_wait::replicas && replicas == 0)
+    throw failure{exit_code::failed,
+                  "--redis-wait replicas: the server has no connected replica: start one, or leave the option out"};
+  plan.awaited_replicas = wanted.wait == redis_wait::none ? 0 : replicas;
+  // With `appendfsync everysec`, WAITAOF would measure the server's timer.
+  plan.awaits_fsync = wanted.wait == redis_wait::fsync || (wanted.wait == redis_wait::automatic && facts.has_waitaof &&
+                                                           always_syncs(facts) && replicas != 0);
+  if (plan.awaited_replicas != 0 || plan.awaits_fsync) plan.limits.connections_per_client = 3;
+  if (can_evict(facts)) return;
+  const std::uint64_t used = info_number(facts, "used_memory");
+  plan.limits.limit_room(info_number(facts, "total_system_memory"), used, "the server's memory");
+  plan.limits.limit_room(info_number(facts, "maxmemory"), used, "the server's maxmemory");
+}
+
+/// A connection is idle for at most two intervals. A proxy may have a timeout even if the server has none.
+artillery::duration ping_interval_for(const redis_facts& facts) {
+  constexpr std::uint64_t hidden_seconds = 2;
+  constexpr std::uint64_t seconds_max = 20;
+  const std::uint64_t seconds = facts.idle_seconds.value_or(is_artillery(facts) ? 0 : hidden_seconds);
+  return std::chrono::milliseconds{250} * (seconds == 0 ? seconds_max : std::min(seconds, seconds_max));
+}
+
+std::string redis_guarantees(const redis_facts& facts, const redis_plan& plan, std::size_t replicas) {
+  std::string policy = facts.appendfsync.empty() ? "unknown" : artillery::admin::printable(facts.appendfsync);
+  if (facts.skips_fsync_in_rewrites) policy += ", except during rewrites";
   const std::string others = std::to_string(replicas) + (replicas == 1 ? " replica" : " replicas");
   std::string text = plan.awaits_fsync ? "Writes: fsynced" : "Writes: acknowledged";
-  text += " by the primary (" + persistence + ')';
+  text += " by the primary (" + (has_append_only_file(facts) ? "appendfsync " + policy : "no append-only file") + ')';
   if (replicas == 0)
     text += ", which has no replicas";
   else if (plan.awaited_replicas == 0)
     text += ", and copied asynchronously to " + others;
   else
     text += " and " + others + (plan.awaits_fsync ? " (WAITAOF)" : " (WAIT; fsync unknown)");
-  return text + ". Reads: at the primary" + (replicas == 0 ? "." : "; may return writes that no replica has yet.");
+  text += replicas == 0 ? ". Reads: at the primary."
+                        : ". Reads: at the primary; may return writes that no replica has yet.";
+  return can_evict(facts) ? text + " Keys may be evicted." : text;
 }
 
 }  // namespace
 
-redis_plan plan_redis_run(const redis_facts& facts, redis_wait wait, const run_scope& scope) {
-  const std::size_t replicas = parse_number(info_field(facts, "connected_slaves")).value_or(0);
-  if (!info_field(facts, "artillery_version").empty()) return plan_for_artillery(facts, wait, scope, replicas + 1);
-  require_single_primary(facts);
-  const bool has_log = info_field(facts, "aof_enabled") == "1";
-  const bool always_syncs = has_log && facts.appendfsync == "always" && !facts.skips_fsync_in_rewrites;
-  if (wait == redis_wait::fsync && !(facts.has_waitaof && has_log && facts.appendfsync != "no"))
-    throw failure{exit_code::failed,
-                  "--redis-wait fsync: needs WAITAOF (Valkey, or Redis 7.2), `appendonly yes`, and an appendfsync "
-                  "other than `no`. Change the server, or leave the option out"};
-  if (wait == redis_wait::replicas && replicas == 0)
-    throw failure{exit_code::failed,
-                  "--redis-wait replicas: the server has no connected replica: start one, or leave the option out"};
+redis_plan plan_redis_run(const redis_facts& facts, const peer_options& wanted, const run_scope& scope) {
+  redis_plan plan{.description = {},
+                  .ping_interval = ping_interval_for(facts),
+                  .evicted_before = info_number(facts, "evicted_keys")};
+  if (is_artillery(facts))
+    plan_for_artillery(facts, wanted.wait, scope, plan);
+  else
+    plan_for_redis(facts, wanted, plan);
+  plan.description = describe_redis_run(facts, plan);
+  return plan;
+}
 
-  redis_plan plan;
-  plan.awaited_replicas = wait == redis_wait::none ? 0 : replicas;
-  // With `appendfsync everysec`, WAITAOF would measure the server's timer.
-  plan.awaits_fsync = wait == redis_wait::fsync ||
-                      (wait == redis_wait::automatic && facts.has_waitaof && always_syncs && replicas != 0);
-  std::string policy = facts.appendfsync.empty() ? "unknown" : artillery::admin::printable(facts.appendfsync);
-  if (facts.skips_fsync_in_rewrites) policy += ", except during rewrites";
+system_description describe_redis_run(const redis_facts& facts, const redis_plan& plan) {
+  std::size_t replicas = online_replicas(facts);
+  if (is_artillery(facts))
+    return {.name = "artillery, Redis port",
+            .version = info_field(facts, "artillery_version"),
+            .guarantees = "Writes: acknowledged by every replica (" + std::to_string(replicas + 1) +
+                          "); fsync unknown. Reads: linearizable.",
+            .replicas = replicas + 1,
+            .changes = info_number(facts, "chain_epoch") + info_number(facts, "chain_epoch_sum")};
+  // Writes do not wait for a replica that has connected since the start.
+  if (plan.awaited_replicas != 0) replicas = std::min(replicas, plan.awaited_replicas);
   const bool is_valkey = !info_field(facts, "valkey_version").empty();
   const std::string version = info_field(facts, is_valkey ? "valkey_version" : "redis_version");
-  plan.description = {
-      .name = is_valkey ? "Valkey" : "Redis",
-      .version = version.empty() ? "unknown" : version,
-      .guarantees = redis_guarantees(plan, replicas, has_log ? "appendfsync " + policy : "no append-only file"),
-      .replicas = replicas + 1,
-      .is_durable = always_syncs || plan.awaits_fsync};
-  return plan;
+  const std::uint64_t evicted = info_number(facts, "evicted_keys");
+  return {.name = is_valkey ? "Valkey" : "Redis",
+          .version = version.empty() ? "unknown" : version,
+          .guarantees = redis_guarantees(facts, plan, replicas),
+          .replicas = replicas + 1,
+          .is_durable = always_syncs(facts) || plan.awaits_fsync,
+          // Each replica that reconnects counts here.
+          .changes = info_number(facts, "sync_full") + info_number(facts, "sync_partial_ok"),
+          .evicted_keys = evicted - std::min(evicted, plan.evicted_before),
+          .may_miss = can_evict(facts)};
 }
 
 }  // namespace tool::bench

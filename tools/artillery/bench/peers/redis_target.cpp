@@ -6,6 +6,7 @@
 
 #include "bench/peers/first_contact.hpp"
 #include "bench/peers/redis_client.hpp"
+#include "notation.hpp"
 
 namespace tool::bench {
 namespace {
@@ -50,6 +51,9 @@ redis_facts ask_redis(const server_address& server, const run_scope& scope) {
   connection.send({"CONFIG", "GET", "no-appendfsync-on-rewrite"}, [&](const resp_reply& reply) {
     facts.skips_fsync_in_rewrites = reply.error.empty() && reply.parts.size() == 2 && reply.parts.back() == "yes";
   });
+  connection.send({"CONFIG", "GET", "timeout"}, [&](const resp_reply& reply) {
+    if (reply.error.empty() && reply.parts.size() == 2) facts.idle_seconds = parse_number(reply.parts.back());
+  });
   connection.send({"WAITAOF", "0", "0", "1"}, [&](const resp_reply& reply) {
     require_connection(reply);
     facts.has_waitaof = reply.error.empty();
@@ -64,16 +68,21 @@ public:
   redis_target(asio::io_context& io, server_address primary, run_scope scope, redis_plan plan)
       : io_{io}, primary_{std::move(primary)}, scope_{std::move(scope)}, plan_{std::move(plan)} {}
 
-  [[nodiscard]] std::unique_ptr<client> connect() override {
+  [[nodiscard]] std::unique_ptr<client> connect(std::uint64_t /*number*/) override {
     return make_redis_client([this] { return open_connection(); }, plan_, scope_);
   }
 
   [[nodiscard]] system_description describe() const override { return plan_.description; }
+  [[nodiscard]] system_description survey() const override {
+    return describe_redis_run(ask_redis(primary_, scope_), plan_);
+  }
+  [[nodiscard]] target_limits limits() const override { return plan_.limits; }
 
 private:
   [[nodiscard]] std::unique_ptr<resp_connection> open_connection() const {
     auto connection = std::make_unique<resp_connection>(io_, primary_, scope_.timeout);
     authenticate(*connection, [](const resp_reply&) {});  // after a failure, the next command reports NOAUTH
+    connection->keep_alive(plan_.ping_interval);
     return connection;
   }
 
@@ -86,8 +95,8 @@ private:
 }  // namespace
 
 std::unique_ptr<target> open_redis(asio::io_context& io, const server_address& primary, const run_scope& scope,
-                                   redis_wait wait) {
-  return std::make_unique<redis_target>(io, primary, scope, plan_redis_run(ask_redis(primary, scope), wait, scope));
+                                   const peer_options& wanted) {
+  return std::make_unique<redis_target>(io, primary, scope, plan_redis_run(ask_redis(primary, scope), wanted, scope));
 }
 
 }  // namespace tool::bench

@@ -33,6 +33,7 @@ protected:
   void note_reply() noexcept { silent_ticks_ = 0; }
   /// Closes the socket. Pending and later requests fail with this cause, in a later turn of the event loop.
   void fail(std::string_view cause);
+  [[nodiscard]] bool has_failed() const noexcept { return !failure_.empty(); }
   /// Whether `close` was called. A subclass must then call no more handlers.
   [[nodiscard]] bool is_closed() const noexcept { return is_closed_; }
 

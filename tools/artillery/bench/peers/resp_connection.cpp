@@ -10,9 +10,11 @@ namespace tool::bench {
 
 class resp_connection::stream final : public request_stream {
 public:
-  using request_stream::request_stream;
+  stream(asio::io_context& io, const server_address& server, artillery::duration timeout)
+      : request_stream{io, server, timeout}, ping_timer_{io} {}
 
   void send(std::span<const std::string_view> command, handler done) {
+    was_used_ = true;
     append_command(command);
     pending_.push_back(std::move(done));
   }
@@ -25,6 +27,16 @@ public:
   }
 
   void before_write(std::function<void()> end_batch) { end_batch_ = std::move(end_batch); }
+
+  void keep_alive(artillery::duration interval) {
+    ping_timer_.expires_after(interval);
+    ping_timer_.async_wait([this, interval, weak = weak_from_this()](std::error_code error) {
+      if (error || weak.expired() || is_closed()) return;
+      if (!was_used_ && pending_.empty()) send(std::array<std::string_view, 1>{"PING"}, [](const resp_reply&) {});
+      was_used_ = false;
+      keep_alive(interval);
+    });
+  }
 
 private:
   void append_command(std::span<const std::string_view> command) {
@@ -83,6 +95,8 @@ private:
   std::deque<handler> pending_;
   handler subscriber_;
   std::function<void()> end_batch_;
+  asio::steady_timer ping_timer_;
+  bool was_used_ = false;  ///< since the ping timer last expired
 };
 
 resp_connection::resp_connection(asio::io_context& io, const server_address& server, artillery::duration timeout)
@@ -100,6 +114,10 @@ void resp_connection::send(std::span<const std::string_view> command, handler do
 
 void resp_connection::subscribe(std::initializer_list<std::string_view> command, handler each) {
   stream_->subscribe({command.begin(), command.size()}, std::move(each));
+}
+
+void resp_connection::keep_alive(artillery::duration interval) {
+  stream_->keep_alive(interval);
 }
 
 void resp_connection::before_write(std::function<void()> end_batch) {

@@ -37,6 +37,8 @@ public:
   }
   /// Sends a command such as SUBSCRIBE, as the connection's last one. `each` receives every later reply, and a failure.
   void subscribe(std::initializer_list<std::string_view> command, handler each);
+  /// Sends PING after each interval without a command, so that the server does not close the connection as idle.
+  void keep_alive(artillery::duration interval);
   /// Sets a function that runs before each write. The commands that it sends end the batch.
   void before_write(std::function<void()> end_batch);
 

@@ -241,7 +241,11 @@ std::string redis_service::info() const {
 
 /// With many chains, `status.replica` describes the root, which holds no keys.
 std::string redis_service::chain_lines(const artillery::node_status& status) const {
-  if (has_many_chains()) return info_line("chains", std::to_string(shared().chains));
+  if (has_many_chains()) {
+    std::uint64_t epochs = 0;
+    for (const auto& each : artillery::chains::status_of(node_).chains) epochs += each.view.epoch;
+    return info_line("chains", std::to_string(shared().chains)) + info_line("chain_epoch_sum", std::to_string(epochs));
+  }
   return info_line("chain_role", artillery::admin::role_report(status.replica.role)) +
          info_line("chain_epoch", std::to_string(status.replica.view.epoch));
 }
