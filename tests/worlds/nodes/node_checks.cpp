@@ -78,10 +78,11 @@ void node_checks::on_view(machine& at) {
   if (view.epoch != 0 && views_.emplace(view.epoch, view).second) check_first_epoch(view.epoch, at);
   if (!is_replica) return;
   auto before = views_.find(view.epoch - 1);
-  // The view that an operator's restart replaces may have been chosen without any replica adopting it.
+  // The view that a restart replaces may have been chosen without any replica adopting it. An automatic restart begins
+  // with an empty replica.
   const auto own = views_.find(view.epoch);
-  if (before == views_.end() && asked_to_restart_.contains(at.directory.id) && own != views_.begin() &&
-      are_of_one_chain(std::prev(own)->first, view.epoch))
+  if (before == views_.end() && (asked_to_restart_.contains(at.directory.id) || here.last == 0) &&
+      own != views_.begin() && are_of_one_chain(std::prev(own)->first, view.epoch))
     before = std::prev(own);
   // So may a hand-over, which has the replicas of the view before it.
   if (const auto earlier = views_.find(view.epoch - 2);
