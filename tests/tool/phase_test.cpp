@@ -198,6 +198,12 @@ TEST_CASE("the results state the weaker of the states before and after the measu
   system_description whole_again = three;
   whole_again.changes = 2;
   CHECK_THAT(row_between(three, whole_again).note, Catch::Contains("may have been weaker"));
+  CHECK(row_between(three, whole_again).guarantees.starts_with("Unknown while the system changed."));
+
+  figures unanswered = simulated_system{}.run({100, 1s});
+  unanswered.survey_problem = "no agent listens";
+  unanswered.apply_surveys(three, three);
+  CHECK(row_with(unanswered).guarantees.starts_with("Unknown, since the system did not answer."));
 }
 
 TEST_CASE("a late timer is reported as the load generator's delay", "[bench]") {

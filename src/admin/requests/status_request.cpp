@@ -34,11 +34,12 @@ health_report with_outages(health_report known, const health_report& surveyed) {
   return known;
 }
 
-/// The limits at which this node's replicas refuse writes. 0 means that there is none.
-json memory_report(const node_config& config) {
+/// The limits at which this node's replicas refuse clients or writes. 0 means that there is none.
+json limits_report(const node_config& config) {
   // The budget does not count the objects of an engine.
   const bool has_budget = config.memory && !config.objects;
-  return {{"objects_bytes", has_budget ? config.memory->used() : 0},
+  return {{"clients_max", config.clients_max},
+          {"objects_bytes", has_budget ? config.memory->used() : 0},
           {"objects_bytes_max", has_budget ? config.memory->limits().objects_bytes_max : 0},
           {"store_bytes_max", config.store_bytes_max}};
 }
@@ -51,7 +52,7 @@ void handle_status(served_node& node, const std::string& socket, const std::func
   reply["version"] = artillery::version_text;
   reply["socket"] = socket;
   reply["leaving"] = is_leaving();
-  reply["memory"] = memory_report(node.configuration());
+  reply["limits"] = limits_report(node.configuration());
   const auto counters = request.head.find("counters");
   if (counters != request.head.end() && *counters == true) reply["counters"] = counters_report(node);
   const artillery::chains::status known = artillery::chains::status_of(node);

@@ -44,7 +44,7 @@ TEST_CASE("a server that can evict keys is refused without consent", "[peers]") 
   CHECK_FALSE(plan_redis_run(facts, {}, {}).description.may_miss);  // it has no limit
   facts.info += "maxmemory:1000\r\n";
   CHECK_THROWS_WITH(plan_redis_run(facts, {}, {}), Catch::Contains(policy) && Catch::Contains("--allow-eviction"));
-  CHECK(plan_redis_run(facts, {"", redis_wait::automatic, true}, {}).description.may_miss);
+  CHECK(plan_redis_run(facts, {"", redis_wait::automatic, true}, {}).description.may_miss == (policy == "allkeys-lru"));
 }
 
 TEST_CASE("only the replicas that a write waits for count", "[peers]") {

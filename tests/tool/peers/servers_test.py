@@ -131,6 +131,9 @@ def redis_refusals(processes: Processes) -> None:
     limited = run("prlimit", "--nofile=40", *command(primary.url, clients=64), codes=[FAILED])
     check("ulimit -n" in limited.stderr, f"the remedy is missing: {limited.stderr}")
 
+    primary.ask("CONFIG SET maxclients 20")
+    refuses(primary.url, FAILED, "raise the server's maxclients", clients=16, threads=4)
+
     primary.ask("ACL SETUSER limited on >secret2 ~bench/* +@all -@dangerous +info", "CONFIG SET requirepass secret1")
     refuses(primary.url, FAILED, "requires a password")
     refuses(primary.url, FAILED, "refused AUTH", "ARTILLERY_REDIS_PASSWORD=secret2")
@@ -217,11 +220,14 @@ def lost_agent(processes):
 
 
 def full_agent(processes):
-    agent = Agent(processes, "a", ARTILLERY, ["--expect", 1, "--in-memory", "--memory-max", "1M"])
+    agent = Agent(processes, "a", ARTILLERY, ["--expect", 1, "--in-memory", "--memory-max", "1M"],
+                  prefix=["prlimit", "--nofile=1024"])
     Cluster([agent]).start()
     agent.run("status", "--wait")
     refused = agent.run("bench", "--objects", 2000, "--value-size", 1000, codes=[FAILED])
     check("raise the agents' --memory-max" in refused.stderr, f"the remedy is missing: {refused.stderr}")
+    refused = agent.run("bench", "--objects", 10, "--clients", 1000, codes=[FAILED])
+    check("room for 899 more clients" in refused.stderr, f"the limit is missing: {refused.stderr}")
     agent.run("bench", "--objects", 200, "--value-size", 1000, "--operations", 10)
 
 

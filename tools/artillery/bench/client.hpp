@@ -72,8 +72,10 @@ struct system_description {
 /// What a run must stay within.
 struct target_limits {
   std::uint64_t connections_per_client = 1;
-  std::optional<std::uint64_t> room_bytes{};  ///< for further keys and values; empty if unknown
-  std::string room_setting{};                 ///< what the user can raise
+  std::optional<std::uint64_t> connections_left{};  ///< at the server; empty if unknown
+  std::string connections_setting{};                ///< what the user can raise
+  std::optional<std::uint64_t> room_bytes{};        ///< for further keys and values; empty if unknown
+  std::string room_setting{};
 
   /// Lowers the room to what a limit leaves. A limit of 0 is none.
   void limit_room(std::uint64_t limit, std::uint64_t used, const char* setting) {

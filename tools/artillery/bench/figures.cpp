@@ -68,11 +68,18 @@ void figures::apply_surveys(const system_description& before, const system_descr
   has_system_changed = before.changes != after.changes || before.guarantees != after.guarantees;
   evicted_keys = after.evicted_keys;
   if (parts.empty()) return;
-  // Only the clients of one chain follow its epochs. All others know no more than the state at the start of the run.
-  if (parts.front().system.epoch == 0) parts.front().system = before;
-  const std::uint64_t epoch = parts.back().system.epoch;
-  parts.back().system = weaker_of(parts.back().system, after);
-  parts.back().system.epoch = epoch;
+  system_description& last = parts.back().system;
+  if (const std::uint64_t epoch = last.epoch; epoch != 0) {
+    last = weaker_of(last, after);
+    last.epoch = epoch;
+    return;
+  }
+  // Only the clients of one chain follow its epochs. Of other systems, the surveys are all that is known.
+  last = weaker_of(before, after);
+  if (!survey_problem.empty())
+    last.guarantees = "Unknown, since the system did not answer. Earlier: " + last.guarantees;
+  else if (has_system_changed && before.guarantees == after.guarantees)
+    last.guarantees = "Unknown while the system changed. At the start and the end: " + last.guarantees;
 }
 
 std::uint64_t figures::succeeded() const {

@@ -59,7 +59,8 @@ struct figures {
 
   /// Adds the figures of another thread in the same phase.
   void add(const figures& other);
-  /// Lowers the guarantees of the parts to what the system has reported before and after the phase.
+  /// Lowers the guarantees of the parts to what the system has reported before and after the phase. Call it
+  /// after `survey_problem` is set.
   void apply_surveys(const system_description& before, const system_description& after);
 
   [[nodiscard]] artillery::duration length() const;

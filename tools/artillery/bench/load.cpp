@@ -70,8 +70,8 @@ figures load::measure(const pace& arrivals, const observer& observe) {
   const system_description before = system_;
   figures found = warm_up(arrivals, observe);
   survey(problem);
-  found.apply_surveys(before, system_);
   found.survey_problem = problem;
+  found.apply_surveys(before, system_);
   return found;
 }
 

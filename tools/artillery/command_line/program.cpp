@@ -81,7 +81,8 @@ void translate_ycsb_options(const CLI::App& bench, std::vector<std::string>& wor
       words[i] = "-p";
       words[i + 1] = "target=0";
     }
-    if (words[i] == "-target") words[i] = "--rate";
+    if (words[i] == "-target")
+      words[i] = i + 1 < words.size() && words[i + 1].find("://") != std::string::npos ? "--target" : "--rate";
     const CLI::Option* option = bench.get_option_no_throw(words[i]);
     if (option != nullptr && option->get_items_expected_min() > 0) ++i;  // a value stays as it is
   }

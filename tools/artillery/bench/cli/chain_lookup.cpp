@@ -54,8 +54,12 @@ target_limits limits_in(const json& status, std::uint64_t objects) {
     for (const json& replica : chain.at("replicas"))
       held += (has_table ? replica : replica.at("id")) == status.at("id") ? 1U : 0U;
   }
-  if (held == 0 || !status.contains("memory")) return limits;
-  const auto number = [&status](const char* name) { return status.at("memory").at(name).get<std::uint64_t>(); };
+  if (held == 0 || !status.contains("limits")) return limits;
+  const auto number = [&status](const char* name) { return status.at("limits").at(name).get<std::uint64_t>(); };
+  // Each node is a client of the replicas, too.
+  const std::uint64_t members = std::min(number("clients_max"), status.value("members", std::uint64_t{0}));
+  limits.connections_left = (number("clients_max") - members) * limits.connections_per_client;
+  limits.connections_setting = "the agents' limit on open files (ulimit -Hn)";
   limits.limit_room(number("objects_bytes_max") / held * chains.size(), number("objects_bytes") / held * chains.size(),
                     "the agents' memory");
   limits.limit_room(number("store_bytes_max") * chains.size(),

@@ -61,12 +61,16 @@ void require_room(const bench_options& wanted, const target_limits& limits) {
                                        ": lower --objects or --value-size, or raise " + limits.room_setting};
 }
 
-void require_open_files(const bench_options& wanted, const target_limits& limits) {
+void require_connections(const bench_options& wanted, const target_limits& limits) {
+  const std::uint64_t connections = wanted.clients * limits.connections_per_client;
+  if (const std::uint64_t left = limits.connections_left.value_or(connections); connections > left)
+    throw failure{exit_code::failed, "the system has room for " + std::to_string(left / limits.connections_per_client) +
+                                         " more clients: lower --clients, or raise " + limits.connections_setting};
   rlimit files{};
   if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return;
   if (const rlimit raised{files.rlim_max, files.rlim_max}; ::setrlimit(RLIMIT_NOFILE, &raised) == 0) files = raised;
   // An event loop takes three descriptors.
-  const std::uint64_t needed = wanted.clients * limits.connections_per_client + 3 * wanted.threads + 16;
+  const std::uint64_t needed = connections + 3 * wanted.threads + 16;
   if (needed <= files.rlim_cur) return;
   throw failure{exit_code::failed, std::to_string(wanted.clients) + " clients need about " + std::to_string(needed) +
                                        " open files, but the limit is " + std::to_string(files.rlim_cur) +

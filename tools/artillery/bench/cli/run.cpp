@@ -1,5 +1,6 @@
 #include "bench/cli/run.hpp"
 
+#include <algorithm>
 #include <cmath>
 #include <csignal>
 #include <mutex>
@@ -36,11 +37,13 @@ artillery::log_sink distinct_warnings() {
 target_opener opener_of(const bench_options& options) {
   const bool is_peer = !options.peer.address.empty();
   const artillery::replication::client_options native{distinct_warnings(), read_keys(options.key_file)};
-  return [&options, is_peer, native](asio::io_context& io, const run_scope& scope) {
+  return [&options, is_peer, native, is_first = true](asio::io_context& io, const run_scope& scope) mutable {
     std::unique_ptr<target> opened = is_peer ? open_peer(io, options.peer, scope, options.consistency)
                                              : open_chain(io, find_chain(options), native, options, scope);
-    require_room(options, opened->limits());
-    require_open_files(options, opened->limits());
+    if (std::exchange(is_first, false)) {
+      require_room(options, opened->limits());
+      require_connections(options, opened->limits());
+    }
     return opened;
   };
 }
@@ -111,8 +114,8 @@ void print_outcome(const bench_options& options, const run_outcome& outcome) {
 
 /// Loads, measures and erases. Returns what went wrong, or an empty text.
 std::string run_phases(const bench_options& options, load& generator, run_outcome& outcome) {
-  outcome.loading =
-      generator.fill(progress_of(options, "loading " + generator.prefix(), {.operations = options.objects}));
+  outcome.loading = generator.fill(progress_of(options, "loading " + generator.prefix(),
+                                               {.operations = std::max(options.objects, options.clients)}));
   outcome.ended_early = outcome.loading.ended_early;
   if (outcome.ended_early.empty()) measure_each_rate(options, generator, outcome);
   if (options.keeps_objects) {
@@ -145,7 +148,8 @@ exit_code run_bench(const bench_options& options) {
   } catch (const std::exception& error) {
     const bool lacks_memory = dynamic_cast<const std::bad_alloc*>(&error) != nullptr;
     throw failure{exit_code::failed,
-                  std::string{lacks_memory ? "out of memory: lower --value-size, --clients or --depth" : error.what()} +
+                  std::string{lacks_memory ? "out of memory: lower --value-size, --clients, --depth or --threads"
+                                           : error.what()} +
                       "\nKeys that begin with " + generator.prefix() + " may remain"};
   }
   // Printing comes last: the process ends if nobody reads its output.

@@ -139,7 +139,8 @@ std::string caveats_text(const json& summary) {
     may_be_limit = may_be_limit || one.at("generator_limited") != json(false);
   }
   if (!summary.at("ended_early").is_null())
-    text += "The run ended early. The figures cover the time until the last answer, without operations that failed.\n";
+    text +=
+        "The run ended early. Counts and rates cover the time until the last answer, without operations that failed.\n";
   else if (!may_be_limit)
     text += "The load generator used " + field_text(summary, "load_processor_percent") +
             " % of a CPU, so its own speed was not the limit.\n";

@@ -13,6 +13,7 @@ namespace {
 
 std::string explain_redis_error(const resp_reply& reply) {
   const std::string error{reply.error};
+  if (error.starts_with("OOM")) return "the server is full: lower --objects or --value-size, or raise its maxmemory";
   return reply.is_lost ? error + ". See the server's log" : "the server refused a command: " + error;
 }
 

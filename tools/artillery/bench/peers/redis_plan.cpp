@@ -38,6 +38,11 @@ bool can_evict(const redis_facts& facts) {
   return info_number(facts, "maxmemory") != 0 && info_field(facts, "maxmemory_policy") != "noeviction";
 }
 
+/// The policies `volatile-*` evict only keys that expire, which those of a run do not.
+bool can_evict_own_keys(const redis_facts& facts) {
+  return can_evict(facts) && !info_field(facts, "maxmemory_policy").starts_with("volatile-");
+}
+
 /// A replica that still receives its first copy is connected, but has no writes.
 std::size_t online_replicas(const redis_facts& facts) {
   constexpr std::uint64_t replicas_max = 1000;
@@ -94,8 +99,8 @@ void plan_for_redis(const redis_facts& facts, const peer_options& wanted, redis_
   plan.awaits_fsync = wanted.wait == redis_wait::fsync || (wanted.wait == redis_wait::automatic && facts.has_waitaof &&
                                                            always_syncs(facts) && replicas != 0);
   if (plan.awaited_replicas != 0 || plan.awaits_fsync) plan.limits.connections_per_client = 3;
-  if (can_evict(facts)) return;
-  const std::uint64_t used = info_number(facts, "used_memory");
+  if (can_evict_own_keys(facts)) return;
+  const std::uint64_t used = can_evict(facts) ? 0 : info_number(facts, "used_memory");
   plan.limits.limit_room(info_number(facts, "total_system_memory"), used, "the server's memory");
   plan.limits.limit_room(info_number(facts, "maxmemory"), used, "the server's maxmemory");
 }
@@ -135,6 +140,9 @@ redis_plan plan_redis_run(const redis_facts& facts, const peer_options& wanted, 
     plan_for_artillery(facts, wanted.wait, scope, plan);
   else
     plan_for_redis(facts, wanted, plan);
+  if (const std::uint64_t most = info_number(facts, "maxclients"); most != 0)
+    plan.limits.connections_left = most - std::min(most, info_number(facts, "connected_clients"));
+  plan.limits.connections_setting = is_artillery(facts) ? "the agent's limit on open files" : "the server's maxclients";
   plan.description = describe_redis_run(facts, plan);
   return plan;
 }
@@ -161,7 +169,7 @@ system_description describe_redis_run(const redis_facts& facts, const redis_plan
           // Each replica that reconnects counts here.
           .changes = info_number(facts, "sync_full") + info_number(facts, "sync_partial_ok"),
           .evicted_keys = evicted - std::min(evicted, plan.evicted_before),
-          .may_miss = can_evict(facts)};
+          .may_miss = can_evict_own_keys(facts)};
 }
 
 }  // namespace tool::bench
