@@ -9,8 +9,8 @@ from .batches import SLOTS, Stream
 from .chain import BUILD, command
 from .site import Site
 
-VALKEY = (shutil.which("valkey-server") or shutil.which(BUILD / "valkey/bin/valkey-server")
-          or BUILD / "storage-peers/usr/bin/redis-server")
+VALKEY = (shutil.which("valkey-server") or shutil.which(f"{BUILD}/valkey/bin/valkey-server")
+          or f"{BUILD}/storage-peers/usr/bin/redis-server")
 COPIES = 3
 
 

@@ -1,4 +1,5 @@
 """Generates Markdown with results_tool, and runs `./dev bench` in a small repository with a mock benchmark."""
+import collections
 import json
 import shutil
 import sys
@@ -47,8 +48,8 @@ class Tables(InScratchFolder):
         self.assertIn("page.md does not match", self.output(PROGRAM, "check", ".", "page.md", code=1))
 
     def test_a_better_peer_is_bold_and_the_worst_comparison_is_found_in_either_direction(self) -> None:
-        save("a.json", [row for better in ("higher", "lower")
-                        for system, *values in [("artillery", 4, 4), ("a", 1, 1), ("b", 3, 9), ("c", 8, 8), ("echo", 99)]
+        systems = [("artillery", 4, 4), ("a", 1, 1), ("b", 3, 9), ("c", 8, 8), ("echo", 99)]
+        save("a.json", [row for better in ("higher", "lower") for system, *values in systems
                         for row in rounds(system, *values, measure=better, better=better, unit="",
                                           is_floor=system == "echo")])
         self.assertIn("| higher | 4 | 1 (4.00×; 4.00 to 4.00) | 6 (0.67×; tie: 0.44 to 1.33) | **8** (0.50×; 0.50 to "
@@ -88,6 +89,25 @@ class Tables(InScratchFolder):
                                  ({"machine": "other"}, "different machines"), ({"error_message": "x"}, "incomplete")]:
             save("b.json", rounds("etcd", 1), **context)
             self.assertIn(message, self.generate("run", code=1))
+
+
+class PublishedFiles(unittest.TestCase):
+    def test_they_follow_the_rules_of_the_published_run(self) -> None:
+        rates = collections.Counter()
+        for path in (ROOT / "bench/published").glob("*.json"):
+            saved = json.loads(path.read_bytes())
+            for row in saved["benchmarks"]:
+                settings = saved["context"]["settings"] | row.get("settings", {})
+                self.assertIn("file_system", settings, row)
+                if row["unit"] != "ops/s":
+                    continue
+                rates[row["measure"], row["system"]] += 1
+                self.assertGreaterEqual(float(settings["seconds"]), 5, row)
+                self.assertGreaterEqual(int(settings.get("records", 100_000)), 100_000, row)
+                self.assertRegex(row["guarantees"], r"^Writes wait for \d of \d servers, (after|without) fsync\. "
+                                                    r"Reads are (not )?linearizable\.$")
+                self.assertFalse("Durable" in row["measure"] and "without fsync" in row["guarantees"], row)
+        self.assertGreaterEqual(min(rates.values()), 5)
 
 
 @unittest.skipUnless(shutil.which("git"), "there is no git")

@@ -54,7 +54,7 @@ figures load::fill(const observer& observe) {
   return found;
 }
 
-figures load::warm_up(const pace& arrivals, const observer& observe) {
+figures load::run_workload(const pace& arrivals, const observer& observe) {
   figures found = run({.arrivals = arrivals,
                        .depth = wanted_.depth,
                        .timeout = wanted_.common.timeout,
@@ -68,7 +68,7 @@ figures load::measure(const pace& arrivals, const observer& observe) {
   std::string problem;
   survey(problem);
   const system_description before = system_;
-  figures found = warm_up(arrivals, observe);
+  figures found = run_workload(arrivals, observe);
   survey(problem);
   found.survey_problem = problem;
   found.apply_surveys(before, system_);

@@ -26,8 +26,8 @@ public:
 
   /// Writes the objects that exist at the start.
   [[nodiscard]] figures fill(const observer& observe);
-  [[nodiscard]] figures warm_up(const pace& arrivals, const observer& observe);
-  /// Also asks the system for its state, before and after the measurement.
+  [[nodiscard]] figures run_workload(const pace& arrivals, const observer& observe);
+  /// Runs the workload, and asks the system for its state before and after.
   [[nodiscard]] figures measure(const pace& arrivals, const observer& observe);
   /// Erases all objects that were written.
   [[nodiscard]] figures erase(const observer& observe);

@@ -20,7 +20,9 @@ std::string phase_board::report(std::size_t thread, const figures& found) {
 void phase_board::finish(std::size_t thread, const figures& found) {
   report(thread, found);
   const std::scoped_lock lock{mutex_};
-  if (unfinished_ != 0 && --unfinished_ == 0) on_over_();
+  if (unfinished_ == 0) return;  // abandoned
+  --unfinished_;
+  if (unfinished_ == 0) on_over_();
 }
 
 void phase_board::stop(std::string_view reason) {

@@ -81,7 +81,7 @@ load::observer progress_of(const bench_options& options, std::string work, const
 void measure_each_rate(const bench_options& options, load& generator, run_outcome& into) {
   for (const std::uint64_t rate : options.rates.empty() ? std::vector<std::uint64_t>{0} : options.rates) {
     if (const pace warmup{rate, options.warmup}; options.warmup.count() != 0)
-      into.ended_early = generator.warm_up(warmup, progress_of(options, "warming up", warmup)).ended_early;
+      into.ended_early = generator.run_workload(warmup, progress_of(options, "warming up", warmup)).ended_early;
     if (!into.ended_early.empty()) return;
     const pace measured{rate, options.length, options.operations};
     const double from = into.measured ? into.measured->from : unix_seconds();
