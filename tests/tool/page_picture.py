@@ -1,7 +1,7 @@
 #!/usr/bin/python3 -B
 """page_picture.py <artillery> <file.png> [light|dark] [width]: takes a picture of the live page of a real cluster.
 
-For the README: tests/tool/page_picture.py build/release/tools/artillery/artillery docs/images/live-page.png
+For the manual: tests/tool/page_picture.py build/release/tools/artillery/artillery docs/images/live-page.png
 """
 
 import math

@@ -3,6 +3,7 @@
 import dataclasses
 import pathlib
 import re
+import textwrap
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 # Programs that a machine of namespaces does not have. A block that uses one must say so.
@@ -109,10 +110,10 @@ def check_excerpt(step):
 
 
 def check_readme():
-    """The README shows the whole example, without the comment in its first line."""
-    program = (ROOT / "examples/hello.cpp").read_text().partition("\n")[2]
-    if f"```cpp\n{program}```" not in (ROOT / "README.md").read_text():
-        raise Wrong("the program in README.md differs from examples/hello.cpp; copy it again, without its first line")
+    """The README shows a part of the example."""
+    shown = (ROOT / "README.md").read_text().partition("```cpp\n")[2].partition("```")[0]
+    if not shown or textwrap.indent(shown, "  ") not in (ROOT / "examples/hello.cpp").read_text():
+        raise Wrong("examples/hello.cpp does not have the lines that README.md shows; copy them again")
 
 
 def check(name):
