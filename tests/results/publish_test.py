@@ -62,8 +62,8 @@ class Tables(InScratchFolder):
         for kind in ("tables", "figures"):
             text = self.generate(f"{kind}\n*")
             self.assertRegex(text, r"1 ops/s‡ .*1 ops/s†")
-            self.assertIn("- † In 1 of these 4 rounds, the load generator was the limit.\n"
-                          "- ‡ In 2 of these 4 rounds, the load generator waited for a CPU", text)
+            self.assertIn("- † In 1 of these 4 rounds, the load generator was nearly saturated", text)
+            self.assertIn("- ‡ In 2 of these 4 rounds, the load generator waited for a CPU", text)
             self.assertIn("limit.\n- artillery: A view changed.\n", text)
 
     def test_names_stay_text(self) -> None:

@@ -92,7 +92,7 @@ std::vector<std::string> note_lines(const std::vector<const series*>& shown) {
       lines.push_back(mark + " In " + std::to_string(count) + " of these " + std::to_string(rounds.size()) +
                       " rounds, the load generator " + meaning);
   };
-  explain("†", was_limit, "was the limit.");
+  explain("†", was_limit, "was nearly saturated or late, so the system may be faster.");
   explain("‡", lacked_cpu, "waited for a CPU for over a quarter of the time, so it may have been a limit.");
   for (const row* round : rounds) {
     for (std::size_t from = 0; from < round->note.size();) {
