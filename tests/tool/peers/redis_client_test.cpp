@@ -117,19 +117,21 @@ TEST_CASE("a write succeeds only if every server confirms it", "[peers]") {
   CHECK(write("+OK\r\n:1\r\n*2\r\n:1\r\n:1\r\n").starts_with("only 1 of 2 replicas acknowledged"));
   CHECK(write("+OK\r\n:2\r\n*2\r\n:1\r\n:0\r\n").starts_with("only 1 of 3 servers fsynced"));
   CHECK(write("+OK\r\n:2\r\n*2\r\n:0\r\n:2\r\n").starts_with("only 2 of 3 servers fsynced"));
-  CHECK(write("-OOM\r\n:2\r\n*2\r\n:1\r\n:2\r\n") == "the server refused a command: OOM");
+  CHECK(write("-OOM\r\n:2\r\n*2\r\n:1\r\n:2\r\n") ==
+        "the server refused a command: OOM (lower --objects or --value-size, or raise its maxmemory)");
   CHECK(write("+OK\r\n:2\r\n*2\r\n:1\r\n:2\r\n") == "0 records");
 }
 
-TEST_CASE("a scan of Redis fetches the values of the keys in the index", "[peers]") {
+TEST_CASE("a scan of Redis fetches the values of the keys in the index, and misses if one is gone", "[peers]") {
   scripted_redis redis{redis_plan{}};
   recorded_reply scan;
+  const bool is_one_missing = GENERATE(false, true);
   redis->scan("p/1", 5, scan);
   redis.expect(0, {"ZRANGEBYLEX p/index [p/1 + LIMIT 0 5"});
   redis.answer(0, "*3\r\n$3\r\np/1\r\n$4\r\np/10\r\n$3\r\np/2\r\n");
   redis.expect(0, {"MGET p/1 p/10 p/2"});
-  redis.answer(0, "*3\r\n$1\r\nv\r\n$-1\r\n$0\r\n\r\n");
-  CHECK(redis.outcome_of(scan) == "2 records");
+  redis.answer(0, std::string{"*3\r\n$1\r\nv\r\n"} + (is_one_missing ? "$-1\r\n" : "$1\r\nv\r\n") + "$0\r\n\r\n");
+  CHECK(redis.outcome_of(scan) == (is_one_missing ? "0 records" : "3 records"));
 }
 
 TEST_CASE("after a connection has failed, later requests fail from the event loop", "[peers]") {

@@ -17,7 +17,7 @@ namespace tool::bench {
 /// begin the next request at once.
 class reply_handler {
 public:
-  /// `records`: how many a read or a scan returned. It is ignored for other requests.
+  /// `records`: how many a read or a scan returned, or 0 if it has missed one. It is ignored for other requests.
   virtual void succeeded(std::size_t records) = 0;
   /// `reason`: the cause and the remedy, for the user.
   virtual void failed(std::string_view reason) = 0;

@@ -13,8 +13,9 @@ namespace {
 
 std::string explain_redis_error(const resp_reply& reply) {
   const std::string error{reply.error};
-  if (error.starts_with("OOM")) return "the server is full: lower --objects or --value-size, or raise its maxmemory";
-  return reply.is_lost ? error + ". See the server's log" : "the server refused a command: " + error;
+  if (reply.is_lost) return error + ". See the server's log";
+  return "the server refused a command: " + error +
+         (error.starts_with("OOM") ? " (lower --objects or --value-size, or raise its maxmemory)" : "");
 }
 
 resp_connection::handler report_to(reply_handler& then) {
