@@ -20,7 +20,7 @@ from clusters.rows import ETCD_PEER, OURS, Run, file_system_of, guarantees
 from clusters.site import executable, positive, run_program, some_of
 from harness import check
 
-FEW_TIMES = 5
+FEW_TIMES, ROLLING_TIMES = 5, 3
 
 
 def arguments() -> argparse.Namespace:
@@ -104,7 +104,7 @@ def main() -> None:
         if results:
             failover_rows(run, results, given.positions, given.large_mib)
         if given.rolling:
-            rolling_rows(run, given, min(given.times, 3))
+            rolling_rows(run, given, min(given.times, ROLLING_TIMES))
         failed = sum(not figures for figures in results.values())
         check(not failed, f"{failed} of {len(results)} trials have failed: see above, or keep their logs with --keep")
 

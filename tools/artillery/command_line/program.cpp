@@ -74,15 +74,18 @@ std::string explain(const CLI::App& app, const CLI::ParseError& error) {
 /// Replaces YCSB's options of `artillery bench`, since CLI11 has no long names with one dash.
 void translate_ycsb_options(const CLI::App& bench, std::vector<std::string>& words) {
   for (std::size_t i = 1; i < words.size() && words[i] != "report"; ++i) {
-    if (words[i] == "-threads") words[i] = "--clients";
-    if (words[i] == "-s") words[i] = "--progress";
-    if (words[i] == "-target" && i + 1 < words.size() &&
-        words[i + 1] == "0") {  // no limit, which --rate cannot express
+    const std::string value = i + 1 < words.size() ? words[i + 1] : "";
+    if (words[i] == "-threads") {
+      words[i] = "--clients";
+    } else if (words[i] == "-s") {
+      words[i] = "--progress";
+    } else if (words[i] == "-target" && value == "0") {
+      // It means no limit, which --rate cannot express.
       words[i] = "-p";
       words[i + 1] = "target=0";
+    } else if (words[i] == "-target") {
+      words[i] = value.find("://") == std::string::npos ? "--rate" : "--target";
     }
-    if (words[i] == "-target")
-      words[i] = i + 1 < words.size() && words[i + 1].find("://") != std::string::npos ? "--target" : "--rate";
     const CLI::Option* option = bench.get_option_no_throw(words[i]);
     if (option != nullptr && option->get_items_expected_min() > 0) ++i;  // a value stays as it is
   }
