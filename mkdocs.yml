@@ -20,7 +20,7 @@ nav:
   - Start:
       - Overview: index.md
       - start/install.md
-      - start/three-machines.md
+      - start/three-hosts.md
       - start/embed-a-node.md
       - start/one-to-many.md
       - start/alternatives.md
