@@ -80,14 +80,14 @@ enum class errc {
   /// no data is lost. No function returns this code at present: a replica reports
   /// `replication::event::kind::chain_stopped` instead.
   chain_stopped,
-  /// The voters already hold another first view, because the chain was founded differently before. The call changed
-  /// nothing at any voter.
+  /// The voters already hold another first view, because the chain was bootstrapped differently before. The call
+  /// changed nothing at any voter.
   genesis_mismatch,
   /// Deprecated name of `genesis_mismatch`.
   other_genesis = genesis_mismatch,
-  /// The chain was founded with other voters than those that are configured. The call changed nothing.
+  /// The chain was bootstrapped with other voters than those that are configured. The call changed nothing.
   voters_disagree,
-  /// A majority of the voters answers, so the chain can recover by itself. The request to force a new chain is
+  /// A majority of the voters answers, so the chain can recover automatically. The request to force a new chain is
   /// therefore refused. The request changed nothing.
   has_quorum,
 
@@ -106,7 +106,7 @@ enum class errc {
   /// A replica of the chain still answers, so the request to restart the chain is refused. The request changed nothing.
   chain_in_use,
   /// The store that the user supplied to a replica threw an exception. The request changed nothing. The replica logs
-  /// the text of the exception and the key. Free some space in the store, or reject such objects in
+  /// the text of the exception and the key. Free some space in the store, or reject such values in
   /// `replication::store::admits`.
   store_failed,
   /// This node holds the only complete copy of the chain's data, and no other node received a copy in time. The call
@@ -148,11 +148,11 @@ enum class errc {
   not_a_number,
   /// The sum does not fit into a signed 64-bit number.
   number_overflow,
-  /// The changes that a watch needs next are no longer kept. Read the objects again, and watch from that read on.
+  /// The changes that a watch needs next are no longer kept. Read the keys again, and watch from that read on.
   compacted,
   /// A watch was to begin after a position that the chain has not reached.
   future_version,
-  /// The client session has ended, and its objects are erased. Open a new session.
+  /// The client session has ended, and its keys are deleted. Open a new session.
   session_ended,
   /// The head of the chain has no command of this name. Register the command at all replicas.
   unknown_command,
@@ -160,25 +160,25 @@ enum class errc {
   command_failed,
   /// The command needed more steps than `replica_config::command_steps_max`.
   budget_exceeded,
-  /// The large value was overwritten or erased while it was being read. Begin again to get the new value.
+  /// The large value was overwritten or deleted while it was being read. Begin again to get the new value.
   value_replaced,
-  /// The write would take the chain's keys and values above `replica_config::store_bytes_max`. Erase objects, or raise
+  /// The write would take the chain's keys and values above `replica_config::store_bytes_max`. Delete keys, or raise
   /// the limit at all replicas.
   store_full,
   /// The replica already holds `replica_config::watches_max` watches. End other watches, or raise the limit.
   too_many_watches,
-  /// The write adds data, and too many of the chain's disks are full. It changed nothing. Erase objects, or free space.
+  /// The write adds data, and too many of the chain's disks are full. It changed nothing. Delete keys, or free space.
   disk_full,
   /// A state machine has thrown an exception. `replication::log_status` names the entry and the cause.
   machine_failed,
   /// The write would make this member's map exceed `map_size_max` or `map_keys_max`. Nothing was changed.
   map_full,
 
-  // --- many chains: the call changed nothing ---
-  /// The call needs one chain, but its keys are in different slots, or it has no key. Give the keys the same tag, as in
+  // --- sharding: the call changed nothing ---
+  /// The call needs one shard, but its keys are in different slots, or it has no key. Give the keys the same tag, as in
   /// `{cart7}/items`, or make the call through `at(key)`.
   cross_slot,
-  /// The table of views was emptied, replaced or restored, or has another number of chains. The log says what to do.
+  /// The placement table was emptied, replaced or restored, or has another number of shards. The log says what to do.
   table_mismatch,
 
   // --- membership, continued ---
