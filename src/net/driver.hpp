@@ -28,7 +28,7 @@
 #include "net/strand.hpp"
 #include "net/stream/stream_limits.hpp"
 
-// Runs a core (ARCHITECTURE.md: "The shape every core has") on sockets and a timer. src/net/README.md shows a binding.
+// Runs a core (ARCHITECTURE.md: "The shape every core has") on sockets and a timer. See src/net/README.md.
 
 namespace artillery::net {
 
@@ -120,7 +120,7 @@ public:
   [[nodiscard]] endpoint streams_bound() const;
 
   /// Adds a datagram port that the binding implements. It replaces and closes an earlier port with this number. The
-  /// driver closes it when it stops.
+  /// driver closes it when it stops. Pass what it receives to `receive_datagram`. Its datagrams are not encrypted.
   void add_datagram_port(std::uint64_t number, std::shared_ptr<datagram_port> port);
   void remove_datagram_port(std::uint64_t number);
   /// Selects the interface for the multicast that port `number`, opened by `open_datagrams`, sends; 0: the system

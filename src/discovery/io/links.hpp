@@ -21,10 +21,13 @@ namespace artillery::discovery {
 
 /// The sockets of the broadcast provider, updated when interfaces appear and disappear. Runs on the driver's strand.
 ///
-/// Linux requires several sockets (docs/internals/discovery.md, "Sockets"). One wildcard socket for each address family
+/// Linux requires several sockets. One wildcard socket for each address family
 /// receives broadcasts and multicasts on the shared port. One on a private port receives answers, since a unicast to a
 /// shared port reaches only one of the processes there. One for each network of each interface sends: a broadcast
 /// leaves by the right interface only if its socket is bound to that interface's address.
+///
+/// With `SO_REUSEADDR`, several processes and users of a host share the port. IPv6 frames are sent from the link-local
+/// address, so a beacon needs no other.
 class links {
 public:
   using received = std::function<void(std::uint64_t interface_index, const endpoint& from, const bytes& message)>;

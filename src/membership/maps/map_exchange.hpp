@@ -13,6 +13,10 @@ namespace artillery::membership {
 
 /// Compares and fetches maps over streams. Both ends take turns: each frame answers the last one, and has the sender's
 /// own requests. An empty frame ends the exchange.
+///
+/// The receiver of a long frame sends a *receipt* after each eighth of `stream_timeout`, which renews the sender's
+/// timeout. A map is requested from a second member only if the first stream breaks, stalls, is slow to open or to
+/// answer, or if the owner offers the map while it leaves.
 class map_exchange {
 public:
   struct parts {

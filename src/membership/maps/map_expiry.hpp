@@ -2,7 +2,9 @@
 
 #include "membership/step_context.hpp"
 
-// Converts the expiries of keys between this node's clock and the remaining times in a message (M9, M10).
+// Converts the expiries of keys between this node's clock and the remaining times in a message (M9, M10). The clock
+// is monotonic, and includes suspended time. A receiver counts from the first bytes of a frame, and keeps the earlier
+// expiry if an entry arrives twice.
 
 namespace artillery::membership {
 

@@ -129,6 +129,10 @@ map_head map_store::last_head(std::uint64_t owner) const noexcept {
 
 /// Whether the owner has restarted with a file that lacks writes that this node has seen. An owner of version 3 cannot
 /// begin a new generation, so its copy is taken.
+///
+/// A delta counts the versions of its boot, which gives the version of the file. This node may have missed a boot, and
+/// a relay of version 3 drops the count, so the keys are compared, too. That comparison cannot distinguish a lost key
+/// from one whose tombstone was collected.
 bool map_store::goes_back(const versioned_map& next, const step_context& step) const {
   const map_head& head = next.head();
   const map_head last = last_head(head.owner);

@@ -10,6 +10,11 @@ namespace artillery::membership {
 
 /// Screens claims about unknown members. Their sender may have an outdated list and not know it: its clock was stopped,
 /// or it runs a release without a `list_verifier`.
+///
+/// The screen applies once this node may have forgotten a member. If the sender is unknown (except the first seed) or
+/// long absent, its unknown members must answer a ping first, and its tombstones of unknown members are dropped. After
+/// the sender's return, the ping is still required for the shortest safe `tombstone`. After its own long absence, this
+/// node screens every sender for that time, since others may have slept with it.
 class claim_screen {
 public:
   [[nodiscard]] static claim_sender sender_of(const endpoint& from, const message_body& datagram, const roster& known,

@@ -10,6 +10,9 @@ namespace artillery::membership {
 
 /// Detects that this node was away for long, and marks its rows as `unverified`. Such a member may have departed and
 /// been forgotten meanwhile, so it is not passed on until it has answered a ping.
+///
+/// An absence is long from ten probe intervals on, since no member has a shorter `tombstone`. If an unverified member
+/// fails, the age of that failure is unknown. This node then counts from its waking, and does not pass the age on.
 class list_verifier {
 public:
   void start(const step_context& step);

@@ -17,6 +17,9 @@ namespace artillery::membership {
 /// The roll call ends without a result as soon as only a few are silent. It accepts an ack however late, so local
 /// health need not slow it down.
 ///
+/// With `config::lan()`, the passes over the sample are one second apart, and the full ones three. Each retry also asks
+/// a member that has answered to ping the target, and some retries use TCP.
+///
 /// It also continues for unverified members, however few. The others may have forgotten them, and then confirm nothing.
 class roll_call {
 public:

@@ -167,6 +167,8 @@ void framed_stream::wait_writable() {
 
 void framed_stream::read() {
   const auto space = decoder_.prepare();
+  // Most reads are followed by one that finds nothing. Asio's reactor is edge-triggered and needs that read;
+  // `async_wait` would replace it with an `epoll_ctl`.
   socket_.async_read_some(asio::mutable_buffer{space.data(), space.size()},
                           [self = shared_from_this()](std::error_code error, std::size_t count) {
                             if (self->phase_ == phase::ended) return;
