@@ -1,4 +1,4 @@
-"""Writes the results of a benchmark in Python. docs/reference/results.md describes the fields.
+"""Writes the results of a benchmark in Python. docs/internals/result-format.md describes the fields.
 
     with Run("failover", trials=5) as run:
         run.add("Failover", "Pause in writes", "artillery", [51.0, 48.5], "ms", "lower", targets=[{"at_most": 100}])

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-/// Benchmark results: their format (docs/reference/results.md), their comparison, and the reports made from them.
+/// Benchmark results: their format (docs/internals/result-format.md), their comparison, and the reports made from them.
 namespace results {
 
 using named_texts = std::map<std::string, std::string>;

@@ -19,13 +19,13 @@ struct run_context {
   std::string benchmark = {};
   std::string command = {};
   std::string date = {};
-  std::string commit = {};
-  std::string machine = {};
+  std::string commit = {};   ///< `./dev bench` adds "-dirty" if the tree had changes
+  std::string machine = {};  ///< CPUs, architecture and kernel version
   std::string compiler = {};
   std::string optimization = {};
-  named_texts settings = {};  ///< those that apply to all rows
-  std::string error = {};     ///< why the run is incomplete
-  std::optional<time_span> measured = {};
+  named_texts settings = {};               ///< those that apply to all rows
+  std::string error = {};                  ///< why the run is incomplete
+  std::optional<time_span> measured = {};  ///< when the measurements began and ended
 };
 
 /// The content of one result file.

@@ -13,7 +13,8 @@ namespace tool::bench {
 enum class operation : std::uint8_t { read, update, insert, read_update, scan };
 inline constexpr std::array<std::string_view, 5> operation_names{"read", "update", "insert", "read-update", "scan"};
 
-/// Which objects are used how often.
+/// Which keys are used how often. `zipfian` uses the n-th key in proportion to 1 / n^0.99, and `latest` the n-th
+/// newest. `sequential` uses each key in turn. `workload` has the parameters of `hotspot` and `exponential`.
 enum class distribution : std::uint8_t { zipfian, uniform, latest, sequential, hotspot, exponential };
 inline constexpr std::array<std::string_view, 6> distribution_names{"zipfian",    "uniform", "latest",
                                                                     "sequential", "hotspot", "exponential"};

@@ -73,6 +73,7 @@ void type_of(conversation& in, const arguments& request);
 [[nodiscard]] step exists_step(const arguments& request);
 [[nodiscard]] step size_step(const arguments& request);
 [[nodiscard]] step type_step(const arguments& request);
+/// TTL and PTTL. They return -1 for a key that is bound to a session of the library.
 [[nodiscard]] step time_to_live_step(const arguments& request);
 [[nodiscard]] step set_step(const arguments& request);
 [[nodiscard]] step set_expiring_step(const arguments& request);
@@ -85,11 +86,14 @@ void type_of(conversation& in, const arguments& request);
 [[nodiscard]] step add_step(const arguments& request);
 [[nodiscard]] step add_float_step(const arguments& request);
 [[nodiscard]] step append_step(const arguments& request);
+/// EXPIRE and its variants. A TTL is capped at 100 years. A Unix time becomes a TTL, so LT cannot compare it exactly: a
+/// time up to 500 ms (EXPIREAT) or 100 ms (PEXPIREAT) before the key's expiry counts as equal.
 [[nodiscard]] step expire_step(const arguments& request);
 [[nodiscard]] step persist_step(const arguments& request);
 
 // keyspace_commands.cpp
 void list_keys(conversation& in, const arguments& request);
+/// SCAN. COUNT is capped at 9,999, and MATCH examines only the keys with the pattern's literal prefix.
 void scan_keys(conversation& in, const arguments& request);
 void count_keys(conversation& in, const arguments& request);
 void flush_keys(conversation& in, const arguments& request);
@@ -98,6 +102,7 @@ void flush_keys(conversation& in, const arguments& request);
 void multi(conversation& in, const arguments& request);
 void exec(conversation& in, const arguments& request);
 void discard(conversation& in, const arguments& request);
+/// If WATCH fails, the next EXEC fails, too.
 void watch_keys(conversation& in, const arguments& request);
 void unwatch(conversation& in, const arguments& request);
 /// Handles a request after MULTI.
@@ -108,6 +113,8 @@ void subscribe(conversation& in, const arguments& request);
 void unsubscribe(conversation& in, const arguments& request);
 
 // cluster_commands.cpp
+/// CLUSTER SLOTS, SHARDS, NODES, INFO, MYID, KEYSLOT and REPLICAS. They show this agent as the only node. Its id is the
+/// node id with eight zeros appended. READONLY, READWRITE and ASKING have no effect: reads stay linearizable.
 void describe_cluster(conversation& in, const arguments& request);
 
 // connection_commands.cpp
@@ -116,13 +123,18 @@ void echo(conversation& in, const arguments& request);
 /// Of PING and ECHO.
 [[nodiscard]] step echo_step(const arguments& request);
 void hello(conversation& in, const arguments& request);
+/// After a SELECT of a database other than 0, the connection refuses commands on keys until SELECT 0 or RESET. So
+/// `redis-cli -n 1 flushdb` deletes nothing.
 void select(conversation& in, const arguments& request);
 /// Replies with OK, and has no effect.
 [[nodiscard]] step ok_step(const arguments& request);
 void authenticate(conversation& in, const arguments& request);
+/// CLIENT LIST shows only this agent's connections, and has no filters.
 void client(conversation& in, const arguments& request);
 void quit(conversation& in, const arguments& request);
 void reset(conversation& in, const arguments& request);
+/// WAIT ignores its arguments, and waits for the connection's earlier requests. It returns `service::further_copies`.
+/// After an unconfirmed write it returns 0, until a write after that WAIT succeeds.
 void wait_for_replicas(conversation& in, const arguments& request);
 void info(conversation& in, const arguments& request);
 void config(conversation& in, const arguments& request);

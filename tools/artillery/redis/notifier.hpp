@@ -39,6 +39,10 @@ enum class topic : std::uint8_t { channel, pattern };
 
 /// Turns the changes of the chain into keyspace notifications for the conversations of one thread. It watches the chain
 /// only while there are subscribers. It matches patterns in short steps, between which the thread does other work.
+///
+/// Events follow the reply to their write, so a new subscriber may receive those of writes that completed just before.
+/// A write that keeps a TTL, such as SET KEEPTTL, causes `set` and then `expire`. The end of a key's session causes
+/// `expired`. There are no `keymiss` events.
 class notifier {
 public:
   using names = std::set<std::string, std::less<>>;

@@ -72,11 +72,15 @@ public:
   /// Calls `then` after `delay`. With 0, other work of this thread still runs first.
   virtual void after(artillery::duration delay, std::function<void()> then) = 0;
 
-  /// Number of replicas that hold each acknowledged write, besides the first.
+  /// Number of replicas that hold each acknowledged write, besides the first. The shard with the fewest counts.
   [[nodiscard]] virtual std::size_t further_copies() const = 0;
-  /// The state of the agent, in the format of the command INFO. The section Keyspace is not part of it.
+  /// The state of the agent, in the format of the command INFO. The section Keyspace is not part of it. `used_memory`
+  /// is the agent's resident memory. With sharding, `chains` and `chain_epoch_sum` replace `chain_role` and
+  /// `chain_epoch`.
   [[nodiscard]] virtual std::string info() const = 0;
-  /// Passes on the lines of the section Keyspace, even if the chain does not answer.
+  /// Passes on the lines of the section Keyspace. If the chain does not answer within 1 s, it uses the previous count.
+  /// A count of over 1,000 keys is cached for 20 times as long as it took. `expires` includes large values and keys of
+  /// sessions. It is 0 with sharding, and on an agent without a replica.
   virtual void keyspace_info(std::function<void(const std::string&)> done) = 0;
 
   [[nodiscard]] shared_state& shared() const noexcept { return shared_; }

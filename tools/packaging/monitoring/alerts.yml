@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. docs/operating/monitoring.md lists them; tests/tool/http_alerts.yml tests them.
+# Alert rules for Prometheus. docs/operating/monitoring.md says how to install them; tests/tool/http_alerts.yml tests them.
 # The labels job, namespace and cluster together identify a cluster, since several clusters may have one name.
 groups:
   - name: artillery
@@ -105,7 +105,7 @@ groups:
           summary: "No move in {{ $labels.cluster }} has ended for an hour. `artillery status` names the agents: check their logs and disks."
 
       - alert: ArtilleryChangeStuck
-        # Each step of a resize or a replacement makes a view. The alert above covers the moves of many chains.
+        # Each step of a resize or a replacement makes a view. The alert above covers the moves of shards.
         expr: >
           max by (job, namespace, cluster) (artillery_chain_changes_pending and artillery_agent_ready == 1) > 0
           unless max by (job, namespace, cluster) (increase(artillery_replication_views_total[5m])) > 0
@@ -123,7 +123,7 @@ groups:
           summary: "The disk of {{ $labels.node }} is full, hangs or has failed. `artillery status` says what to do."
 
       - alert: ArtillerySlowReplica
-        # Each agent reports all replicas. The range bridges the gaps of a machine that is slow by turns.
+        # Each agent reports all replicas. The range bridges the gaps of a host that is intermittently slow.
         expr: max by (job, namespace, cluster, replica) (max_over_time(artillery_replica_slow[3m])) == 1
         for: 5m
         labels: {severity: warning}

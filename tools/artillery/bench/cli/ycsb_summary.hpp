@@ -7,6 +7,7 @@
 namespace tool::bench {
 
 /// Writes each measurement in the format of YCSB's text exporter: `[READ], Operations, 950`.
+/// Each rate has a block that begins with `[OVERALL]`. An additional section `[UNSENT]` counts unsent operations.
 [[nodiscard]] std::string ycsb_summary(const run_outcome& outcome);
 
 }  // namespace tool::bench
