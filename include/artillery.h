@@ -1,6 +1,6 @@
 /** @file
  * The C interface of artillery (C99). Link `artillery::c` in CMake, or `artillery-c` with pkg-config.
- * docs/reference/other-languages.md is the guide.
+ * docs/embedding/c-and-python.md is the guide.
  *
  * Calls: a function that returns `artillery_call` starts an operation and returns at once. A positive number names the
  * call, which then gets exactly one result, also if an argument is invalid. A negative number is an `artillery_status`:
@@ -12,6 +12,10 @@
  * Thread safety: all functions may be called from any thread and from callbacks, but not from signal handlers. No
  * other thread may use a node during or after `artillery_node_destroy`, except its remaining callbacks. No function
  * throws a C++ exception.
+ *
+ * Fork: in a forked child, the calls of a node fail with `ARTILLERY_FORKED`. The child does not hold the parent's
+ * locks, and keeps neither the node's directory nor its ports in use. So a program can restart while its workers still
+ * run.
  *
  * Compatibility: functions, settings, constants and the members at the end of a struct marked "can grow" may be added.
  * Nothing else changes within one SONAME. Treat an unknown status as an error, and ignore an unknown kind of event. */
@@ -291,9 +295,46 @@ typedef struct artillery_options {
 typedef struct artillery_node artillery_node;
 
 /** Creates a node and starts it in the background. `settings` is a list of "name=value" that ends with NULL, such as
- * `{"cluster=orders", "expect=3", NULL}`. docs/reference/other-languages.md lists the settings. NULL means the
- * defaults. Returns a status. After an error, `*node` is NULL, and `problem` has cause and remedy, cut to
- * `problem_size` bytes. `problem` may be NULL. `artillery_started` reports errors of ports and directories. */
+ * `{"cluster=orders", "expect=3", NULL}`. NULL means the defaults. Returns a status. After an error, `*node` is NULL,
+ * and `problem` has cause and remedy, cut to `problem_size` bytes. `problem` may be NULL. `artillery_started` reports
+ * errors of ports and directories.
+ *
+ * These are the settings, with their defaults in parentheses. `node_config` in artillery/node/types.hpp explains most
+ * of them in detail. Booleans are `true` or `false`, and sizes are in bytes.
+ * - `cluster`: name of the cluster (`default`)
+ * - `name`, `id`: name for display, and 32 hexadecimal digits (from `directory`, or random)
+ * - `tag`: "key=value"; can be repeated
+ * - `directory`: data directory for the replica, id, vote and shared state (none: nothing is persisted)
+ * - `store_objects`: `false` keeps the replica in memory only (`true`)
+ * - `bind`: "address:port" for membership (127.0.0.1:0, which is a free port for this host only)
+ * - `replication_port`: port for replication (0: a free port)
+ * - `advertise`, `advertise_interface`: "address:port" or interface at which others reach this node (automatic)
+ * - `seed`: "host:port" of another node; can be repeated
+ * - `discover`, `discovery_port`: whether and where nodes find each other by broadcast (`true`, 27946)
+ * - `key_file` or `keys`: path or contents of the file with the cluster key (none: nothing is encrypted)
+ * - `timings`: `local`, `lan` or `wan` (`lan`)
+ * - `forget_after_ms`: time for which departed members stay listed (0: 10 minutes)
+ * - `expect`: number of nodes that form the chain, up to 7; 0 makes this node a client (1)
+ * - `needs_chain`: `false`, with `expect` 0, makes the node healthy without a chain (`true`)
+ * - `replicas_min`: number of replicas that a write needs (1)
+ * - `chains`: number of shards, up to 1,024; `expect` nodes then form the root chain (1)
+ * - `copies`: number of replicas of each shard, up to 7 (`expect`, but at most 3)
+ * - `replace_after_ms`: time after which a lost vote, or an absent node's replicas of shards, are replaced (600,000)
+ * - `replace_voters`: with `false`, votes follow neither replicas nor zones (`true`)
+ * - `leases`: `timed` or `none` (`timed`)
+ * - `beat_min_ms`: minimum heartbeat interval (50; 300 with `wan`)
+ * - `value_size_max`: maximum size of a value (1 MiB)
+ * - `large_value_size_max`: maximum size of a value that the command or a C++ client writes in pieces (1 GiB)
+ * - `store_bytes_max`: maximum size of all keys and values (0: no limit)
+ * - `history_bytes_max`: size of the changes that are kept for watches (16 MiB)
+ * - `clients_max`, `watches_max`: limits for the clients and watches at this node's replica (900, 65,536)
+ * - `maps_bytes_max`: memory for the maps of other members (256 MiB)
+ * - `events_max`, `events_bytes_max`: capacity of the event queue (4,096, 64 MiB)
+ * - `admin_socket`, `admin_http`: path of the control socket, and "address:port" for HTTP (none)
+ * - `admin_insecure`: allows HTTP beyond loopback without a cluster key (`false`)
+ * - `admin_commands_max`: maximum number of connected commands (256)
+ * - `start_patience_ms`: startup timeout for a port or directory that is in use (10,000)
+ * - `log_level`: `debug`, `info`, `warning` or `error` (`info`) */
 int artillery_node_create(const char* const* settings, artillery_node** node, char* problem, size_t problem_size);
 
 /** Ends the node, and waits until its ports and its directory are free. Each open call gets `ARTILLERY_CANCELLED`, so
@@ -329,7 +370,7 @@ artillery_call artillery_leave(artillery_node* node, artillery_bytes reason, con
 /** Returns the result of a call that has neither `callback` nor `poll`. Returns NULL if `timeout_ms` passes first; the
  * call then stays open. With a negative `timeout_ms` there is no limit, and the function never returns NULL. If `call`
  * is an error or unknown, the result has that error. Fetch every result: a node has at most 65,536 open calls, and
- * as many watches beside them. */
+ * as many watches beside them. A signal does not interrupt the wait: use a timeout, or poll the descriptor. */
 const artillery_result* artillery_wait(artillery_node* node, artillery_call call, int timeout_ms);
 
 /** Returns a descriptor that is readable while `artillery_poll` has a result, or a negative status. Pass it to `poll`,
@@ -349,7 +390,8 @@ int artillery_cancel(artillery_node* node, artillery_call call);
  *
  * With the setting "chains", a transaction or a watch must stay within one slot: its keys or its prefix need the same
  * tag, as in "{cart7}/". Otherwise it fails with `ARTILLERY_INVALID_ARGUMENT`. A page of a scan without a tag is not
- * one moment, and its `as_of` is 0. Versions are comparable only within a slot. */
+ * one moment, and its `as_of` is 0. Versions are comparable only within a slot. Events about the chain describe the
+ * root chain. To watch all shards, use C++, or the keyspace notifications of an agent. */
 
 /** Reads an object. Sets `found`, `value`, `version` and `as_of`. An absent object is no error. */
 artillery_call artillery_get(artillery_node* node, artillery_bytes key, const artillery_options* options);

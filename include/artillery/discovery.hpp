@@ -19,6 +19,7 @@
 namespace artillery::discovery {
 
 /// Announces services on the network links of this machine, and finds services that other nodes announce there.
+/// A beacon does not find its own services.
 ///
 ///     discovery::beacon beacon{context.get_executor(), options};
 ///     beacon.async_run(…);                    // owns the sockets; until cancelled

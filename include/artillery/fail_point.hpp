@@ -2,7 +2,7 @@
 
 /// @file
 /// Fail points: named places in the code that crash, fail, wait or write only a part on demand, to test how a program
-/// recovers. docs/reference/fail-points.md describes them.
+/// recovers. docs/embedding/simulator.md describes the actions.
 ///
 ///     ARTILLERY_FAIL_POINT("shop.before_commit");
 ///     ARTILLERY_FAIL_POINT("shop.sync", return last_error());
@@ -14,6 +14,17 @@
 /// The names are string literals. Place a fail point before the call that it disturbs. The macros expand to nothing,
 /// and nothing of this header is compiled, unless the library is built with the CMake option ARTILLERY_FAIL_POINTS,
 /// which defines the macro ARTILLERY_FAIL_POINTS for programs that link it.
+///
+/// A probability and a count can be combined, as in `0.01%3*error(EIO)`. With the same seed, each hit of a fail point
+/// has the same result, regardless of thread scheduling. If the variable is malformed or names an unknown fail point,
+/// the program exits with code 2 at its start.
+///
+/// The library's own fail points have these prefixes:
+/// - `file`: files that are replaced atomically, such as votes, shared state, cluster keys, tags and backups
+/// - `directory`: operations on directories, and all changes of a replicated log's journal and snapshots
+/// - `log`, `copy`, `aside`: a replica's write-ahead log, its compaction, and data that it sets aside
+/// - `layout`: renames and marker files in a node's directory
+/// - `voter`, `node`, `members`: the writes of a vote, of the node's id, and of the list of members
 
 #ifndef ARTILLERY_FAIL_POINTS
 

@@ -114,6 +114,8 @@ public:
   /// Each address of the name becomes a seed. The addresses may change, so the name is resolved again with growing
   /// pauses, from `config::seed_retry` to half of `config::seed_retry_max`. While this node knows no other member, the
   /// name is also resolved when the time to live of its records ends.
+  /// An address is dropped 5 minutes after the name last resolved to it, but not while look-ups fail, or while this
+  /// node knows no other member.
   /// To resolve a known name at once, add it again. Names are resolved on
   /// separate threads, which never delay the end of the program.
   /// Returns: errc::invalid_argument if `name` has none of these forms. If the name cannot be resolved, a message is
@@ -134,6 +136,8 @@ public:
 
   /// Waits until this node has joined, and has the member list and the shared state of the other members. Each call
   /// compares them with the longest-running members. You can call it before `async_run`.
+  /// It skips members that are suspected or accept no TCP connection. After a sleep or a network partition, it also
+  /// waits until the listed members are verified, 32 per probe interval. If many have departed, allow a minute.
   /// Completes: when this node has what those members had at the time of the call, but not within 500 ms of the start.
   /// A map that exceeds `config::maps_bytes_max` is marked as `incomplete`, and does not delay the call.
   /// Signature: void(std::error_code).
@@ -160,6 +164,7 @@ public:
   ///
   /// If this node wrote shared state or broadcast before it had joined, it first waits at most 1.5 s for discovery,
   /// name look-ups and the join, and delivers these writes. It logs a warning if no member has confirmed them.
+  /// With `config::local`, that limit is 750 ms. If no member is found, the wait ends 500 ms after the last write.
   /// Completes: when other members have been notified, or after `config::leave_timeout`.
   /// Signature: void(std::error_code).
   /// Errors: errc::has_left (the node has already left, or is leaving); errc::too_large (`reason` is longer than
@@ -257,6 +262,7 @@ public:
   }
   /// Overload for options that are written in braces, such as `{}` or `{.members = ids}`. In a coroutine, g++ 12 does
   /// not compile `{.members = {id}}`.
+  /// Do not write `query_options{…}` inside a `co_await` expression: g++ 12 destroys that object twice.
   template <class Token>
   auto async_query(std::string topic, bytes payload, lent_query_options options, Token&& token) {
     return async_query(std::move(topic), std::move(payload), options.copy(), std::forward<Token>(token));
@@ -318,8 +324,8 @@ public:
   [[nodiscard]] membership::shared_state shared_state() const;
 
   /// Returns the `count` owners of a key among the present members, including this node: see `owners_of`. The result is
-  /// shorter, or empty, if fewer members match. Each side of a split network has its own owners, and a node that has
-  /// not joined yet owns every key. Use a lock of replication if there must never be two.
+  /// shorter, or empty, if fewer members match. Each side of a network partition has its own owners, and a node that
+  /// has not joined yet owns every key. Use a lock of replication if there must never be two.
   template <std::convertible_to<const owner_options&> Options>
   [[nodiscard]] std::vector<member> owners(std::string_view key, std::size_t count, const Options& options) const {
     return find_owners(key, count, options);
@@ -333,6 +339,7 @@ public:
   /// Waits until `owners` may have other results. Pass 0 at first, and then the last revision. The revision rises when
   /// the present members, their tags or their addresses change, including this node, and when a member restarts.
   /// A suspicion does not change it.
+  /// A `node` publishes the state of its chain in tags, so a change of the chain may also complete the call.
   /// Completes: with the current revision, as soon as the node runs and the revision differs from `seen`.
   /// Signature: void(std::error_code, std::uint64_t revision).
   /// Errors: the error of `async_run`, after the node has ended; asio::error::operation_aborted; errc::would_overflow

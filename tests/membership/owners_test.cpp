@@ -22,7 +22,7 @@ member with_number(std::uint64_t number, tag_map tags = {}) {
   return one;
 }
 
-/// The members in docs/reference/owners.md.
+/// The members of the test vectors in artillery/membership/owners.hpp.
 std::vector<member> documented_members() {
   return {with_number(1, {{"zone", "a"}}),
           with_number(2, {{"zone", "a"}, {"weight", "2"}}),

@@ -47,6 +47,13 @@ struct dht_options {
 /// Returns a provider that finds services over a distributed hash table, for example those in other data centres. Add
 /// it to `config::providers`. Throws `std::system_error` with `errc::invalid_argument` if the options are not valid.
 ///
+/// With up to nine nodes, a change is known within milliseconds. With more, it can take an `interval`. After a node has
+/// stopped or changed its address, new and changed services can be 15 s late. A service's own TTL applies if it is at
+/// least two intervals. The provider reports up to 64 services per node, and 1,024 in total.
+///
+/// With ten nodes and one service on each, a node sends 8 datagrams (2.4 kB) per second. Goodbyes go straight to up to
+/// 128 known nodes, from a free UDP port.
+///
 /// The function belongs to the component `artillery::discovery_dht`, which needs libtorrent.
 [[nodiscard]] std::shared_ptr<provider> make_dht_provider(dht_options options);
 

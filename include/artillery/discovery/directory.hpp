@@ -14,6 +14,7 @@ class provider;  // artillery/discovery/provider.hpp
 /// that only looks for services needs no permission to write. A new service is found within 5 s. The services of a
 /// failed node are removed after 15 s. If the clock of a node is more than 10 s behind, its services can be found 5 s
 /// later. If the directory or a file cannot be used, the log says why, and it is tried again.
+/// The files get the umask of their writer, which must let the other nodes read them.
 [[nodiscard]] std::shared_ptr<provider> make_directory_provider(std::string directory);
 
 }  // namespace artillery::discovery

@@ -34,10 +34,11 @@ struct dns_options {
 /// It reports each address as a service of every browsed type, and as lost when no name has the address any more. The
 /// names are looked up again when the time to live of their records ends: after a second at the earliest, and a minute
 /// at the latest. While no name server answers, the last addresses stay. Addresses of the beacon's own services are not
-/// reported.
+/// reported, nor are those at which another provider knows a service. A name without an address is looked up every 5 s.
 ///
 /// The address of an SRV record has the txt entries "priority" and "weight". `beacon::async_seek` returns one with the
 /// lowest priority, chosen by weight (RFC 2782).
+/// The `load` is the rank of the priority, and a host's weight is divided among its addresses.
 ///
 /// Invalid options are logged when the beacon runs, and names that cannot be parsed are ignored.
 [[nodiscard]] std::shared_ptr<provider> make_dns_provider(dns_options options);

@@ -82,7 +82,7 @@ struct service {
 
 /// Reason why a service was lost.
 enum class loss : std::uint8_t {
-  goodbye,    ///< the node withdrew the service
+  goodbye,    ///< the node withdrew the service, or no provider lists it any more
   expired,    ///< no announcement arrived within the ttl of the service
   restarted,  ///< the node restarted and no longer announces the service
   evicted     ///< the table of known services was full, and the service was removed to make room for another one
@@ -153,6 +153,13 @@ struct config {
   ///
   /// A numeric address, such as "10.0.0.5", stands for the interface that has it. If that is a loopback or dummy
   /// interface, through which no other host arrives, the address stands for all interfaces.
+  ///
+  /// IPv4 networks without a broadcast address, such as some tunnels, use the multicast group 239.255.116.108. An
+  /// address with a prefix of 32 bits is in no network, and needs `remote_links`. Links with an MTU below 1,228 bytes
+  /// must allow IPv4 fragments. A beacon uses at most 64 networks, which always include that of the default route.
+  ///
+  /// Changes of interfaces, addresses and routes apply within 300 ms, or within 5 s without netlink. A failing
+  /// interface does not affect the others.
   std::vector<std::string> interfaces;
 
   /// Time between two announcements of a service, from 1 s to 5 min (default: 12 s). On a crowded link, announcements
@@ -165,6 +172,10 @@ struct config {
   duration announce_interval = std::chrono::seconds{12};
 
   /// Node id of the beacon. If the id is not set (default), each beacon generates a new one.
+  ///
+  /// If you reuse an id after the wall clock was set back, other beacons ignore this one until its old services have
+  /// expired. They ignore reused instance ids for another 5 minutes. To shorten both delays, restart the beacon once
+  /// the clock has passed the time of its earlier start.
   node_id node;
 
   /// Addresses of peers in other subnets, which broadcasts do not reach: at most `static_peers_max`. The beacon reports
@@ -204,7 +215,8 @@ struct config {
   /// network links of this machine, so that beacons on different links find each other. Only the relay needs this
   /// option. A frame passes at most eight relays, and a relay forwards at most 50 frames per second. To use a service
   /// that was found through a relay, a program needs a route to the address of the service. The loopback interface is
-  /// never relayed.
+  /// never relayed. Several relays may connect the same links, and may form loops. A relay replaces wildcard addresses
+  /// with the source of the announcement, and removes link-local addresses.
   bool relay = false;
 
   /// Keys that protect everything the beacon sends: see docs/operating/security.md. Only beacons with one of these keys

@@ -21,6 +21,7 @@ class map_service;
 /// Follows the keys with one prefix in the maps of all members, including this node. `shared_state::subscribe` creates
 /// it. It reports what exists, and then each difference. It has no queue, so it never overflows: a slow reader receives
 /// several writes of an owner as one update. Until then, it keeps that owner's last reported map in memory.
+/// `config::maps_bytes_max` does not count that memory.
 ///
 /// A `map_subscription` is move-only. The destructor ends waiting calls with asio::error::operation_aborted. Thread
 /// safety: all member functions may be called from any thread until the destructor begins. It may outlive its cluster
@@ -68,7 +69,7 @@ private:
 };
 
 /// The maps of all members. Each member writes only its own map, and has a copy of all others. So no call needs another
-/// member, and all work in a split network. docs/embedding/shared-state.md explains the guarantees.
+/// member, and all work during a network partition. docs/embedding/shared-state.md explains the guarantees.
 ///
 ///     auto state = cluster.shared_state();
 ///     co_await state.async_put("status", "away", use_awaitable);
@@ -80,14 +81,15 @@ class shared_state {
 public:
   /// Applies all changes to this node's map as one: no reader sees only some of them. The last change of a key counts.
   /// Writes take effect in the order of the calls. A write that starts before the node runs waits for that.
+  /// So a write without changes waits until the saved map is loaded.
   /// In a coroutine, g++ 12 does not compile a list in braces here: pass a variable.
   /// Completes: when reads at this node return the changes, not when other members have them. With `config::map_file`,
   /// they are then on disk.
   /// Signature: void(std::error_code).
   /// Errors after which nothing has changed: errc::invalid_argument (a key is empty); errc::too_large (above
   /// `map_key_size_max` or `map_value_size_max`); errc::map_full (above `map_size_max` or `map_keys_max`);
-  /// errc::would_overflow (too many writes wait for the start or for the disk); errc::has_left; errc::not_running (the
-  /// node has ended).
+  /// errc::would_overflow (4,096 writes wait for the start or for the disk, or 16 MiB wait for the start);
+  /// errc::has_left; errc::not_running (the node has ended).
   /// Errors after which no member sees the write, but a restart may find it in the file: an error of the disk, such as
   /// std::errc::no_space_on_device; errc::outcome_unknown (the node ended or left before the disk had finished).
   /// Cancellation: all types. Before the node runs, the write is dropped. Later, cancellation ends only the wait.
@@ -98,6 +100,8 @@ public:
   /// Like the call above, but the keys that it sets expire `ttl` after this node applies the write. Each member removes
   /// them by its own clock, also if this node has failed. A later write of a key replaces its expiry, or removes it if
   /// that write has no `ttl`.
+  /// A reader removes a key later than its owner by about the network's latency, and a member that joins later receives
+  /// the remaining time. With `config::map_file`, downtime counts, measured by the owner's wall clock.
   /// Further error: errc::invalid_argument (`ttl` is not from 1 ms to 365 days; see `validate_map_ttl`).
   template <class Token>
   auto async_write(std::vector<map_change> changes, duration ttl, Token&& token) const {

@@ -125,7 +125,7 @@ struct message {
 };
 /// A query that another member sent with `cluster::async_query`, to all members or to a selection that includes this
 /// node. Queries are delivered like a `user_event`. To answer a query, call `cluster::async_answer` within `timeout`.
-/// Answering a query is optional.
+/// Answering a query is optional. At most 64 queries wait for the application. Further ones are not delivered.
 struct query {
   node_id origin;             ///< the member that asks
   std::string topic;          ///< 1 to `topic_size_max` bytes
@@ -286,6 +286,8 @@ struct config {
   static constexpr std::uint16_t default_port = 7946;
   /// Address on which this node listens, for UDP and TCP with the same port number. If the port is 0, the node chooses
   /// a port that is free for both.
+  /// `[::]` accepts IPv4 and IPv6. Any other address accepts only its own family, and seeds of the other family cause a
+  /// warning.
   endpoint bind = endpoint::v4(0, 0, 0, 0, default_port);
   /// Address that other members use to reach this node. If the port is 0, the bound port is used.
   ///
@@ -295,7 +297,10 @@ struct config {
   /// - When the node reaches a seed or the first member, it advertises the address of this machine that the connection
   ///   uses.
   /// - When other members see the node at another address of this machine, or the machine loses the advertised address,
-  ///   the node advertises another one.
+  ///   the node advertises another one. More than twice as many members must see the new address, not counting those on
+  ///   the same host. To prevent flapping, the next switch waits eight probe intervals. That time doubles with
+  ///   each further switch, up to an hour.
+  /// - When the host gets its first address other than loopback, the node advertises that address.
   /// - When members cannot reach the node, and all see it at an address that this machine does not have, a router
   ///   translates addresses (NAT). The node then advertises the router's address and logs what to do. See
   ///   `cluster::address_remark`.
@@ -402,6 +407,8 @@ struct config {
   std::string snapshot;
   /// True if the file is kept when this node leaves the cluster. The node then joins the cluster again at its next
   /// start. By default, the file is removed.
+  /// A kept file lists the members that were present when the leave began, so members that all leave at the same time
+  /// find each other again. A `node` sets this option.
   bool snapshot_after_leave = false;
 
   // --- user events ---
@@ -474,6 +481,14 @@ struct config {
   // --- shared state: see shared_state.hpp ---
   /// Path of a file that keeps this node's map across restarts. A write then completes, and reaches others, only when
   /// it is on disk. If the path is empty (default), each start begins with an empty map.
+  /// Give each member a separate path in an existing directory. A `node` uses the file `map` in its data directory.
+  ///
+  /// If the disk is full or fails, the waiting writes fail, including deletes, and the next write tries again. If the
+  /// disk hangs, probes and reads continue, and the log reports it after 5 s. A stop waits at most 5 s for the disk.
+  ///
+  /// A damaged file gets the suffix ".damaged", and the node starts with an empty map of a new generation. If the file
+  /// has a newer format, or cannot be read within 5 s, `async_run` fails and leaves it unchanged. If the file is
+  /// outdated, readers with newer writes keep their copies and notify this node, which then publishes a new generation.
   std::string map_file = {};
   /// Memory for the maps of other members, in bytes (default: 256 MiB). Each key counts 144 bytes beside its own size
   /// and that of its value, also an erased one that is remembered. A map that does not fit is marked as `incomplete`.

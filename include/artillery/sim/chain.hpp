@@ -69,6 +69,7 @@ private:
 
 /// A client of a chain. Each call ends with one call of its handler, by default after at most 5 s. A write that ends
 /// with `errc::outcome_unknown` may or may not take effect. After any other error, nothing has changed.
+/// It has no scans, watches, sessions, locks, commands or large values.
 class chain_client final : public part {
 public:
   /// With an error, ignore the result. A handler may be empty.

@@ -42,6 +42,14 @@ struct driver_config {
 /// `completed` reports the disk's errors, or `errc::would_overflow` if more than 64 MiB wait to be written. After a
 /// failed sync, every later `persist` fails, too: restart the program when the disk works again.
 ///
+/// Unlike in a world, the clock restarts when the host boots, and `transfer` also reports `leaving`.
+///
+/// The file begins with the line `artillery records 1`. A batch follows for each fsync, with little-endian numbers:
+/// - 4 bytes: the size of the body
+/// - 4 bytes: the CRC-32C of the body
+/// - 4 bytes: the CRC-32C of these two fields, followed by the batch's offset in the file as 8 bytes
+/// - the body: for each record, its size in 4 bytes and its content
+///
 /// A driver is move-only. The destructor may run at any time, and stops the program. Thread safety: all member
 /// functions may be called from any thread until the destructor begins.
 class driver {

@@ -17,7 +17,7 @@ struct link_faults {
   /// Mean of the additional delay, which is distributed exponentially.
   duration delay_mean = std::chrono::microseconds{200};
   std::uint32_t loss = 0;         ///< rate of lost datagrams
-  std::uint32_t duplication = 0;  ///< rate of datagrams that arrive twice
+  std::uint32_t duplication = 0;  ///< rate of datagrams that arrive twice, up to a minute apart
   std::uint32_t reorder = 0;      ///< rate of datagrams with an additional delay of up to `reorder_delay`
   duration reorder_delay = std::chrono::milliseconds{20};  ///< see `reorder`
   std::uint32_t stream_reset = 0;                          ///< rate of stream frames that break the stream
@@ -51,7 +51,7 @@ struct stream_limits {
 
 /// Behaviour of a host's disk. A record survives every crash if its `persist` call completed without an error. Only bit
 /// rot can damage such a record. A crash leaves all other records complete, partly overwritten, or lost.
-/// Rates are in thousandths.
+/// It tears them in sectors of 512 bytes. Rates are in thousandths.
 struct disk_faults {
   /// Mean duration of a `persist` call; one in eight calls takes no time.
   duration delay_mean = std::chrono::milliseconds{1};

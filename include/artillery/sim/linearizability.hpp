@@ -19,7 +19,7 @@
 /// @file
 /// Checks whether the calls of concurrent clients are linearizable (Herlihy & Wing, 1990): is there one order of all
 /// calls that respects real time, and in which a sequential model gives the same answers? The history may come from a
-/// simulation or from real machines. Link `artillery::sim`. docs/reference/simulator.md has an example.
+/// simulation or from real machines. Link `artillery::sim`. docs/embedding/simulator.md has an example.
 
 namespace artillery::sim {
 

@@ -34,6 +34,7 @@ struct runner_options {
 /// Without options, runs the corpus and then the seeds from 1 on. The lowest seed that fails is shrunk, printed with
 /// the command that replays it, and added to the corpus. A trial fails by `trial::fail` or by any other exception. The
 /// first seed and a seed that fails run twice: the test fails if the two runs differ.
+/// A fault may survive shrinking only because it shifts the timing of the others.
 ///
 /// `test` runs on several threads at once, each with its own trial, unless `--jobs` is 1. So it must not change
 /// variables that trials share.

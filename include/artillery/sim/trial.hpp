@@ -16,8 +16,19 @@ namespace artillery::sim {
 
 /// Limits the faults that `trial::run_with_faults` draws.
 struct fault_plan {
-  /// Families of faults that may occur: names separated by commas, "all" or "none". docs/reference/simulator.md lists
-  /// them. The default leaves out `corruption`, `garbage` and `disk`, which only a program with checksums survives.
+  /// Families of faults that may occur: names separated by commas, "all" or "none". The default leaves out
+  /// `corruption`, `garbage` and `disk`, which only a program with checksums survives. Each seed uses about half of the
+  /// allowed families, since a run with all faults at once finds few bugs.
+  /// - `loss`, `duplication`, `reorder`: up to 20 or 30 % of the datagrams are lost, duplicated or reordered.
+  /// - `reset`, `congestion`: streams break, or have little bandwidth.
+  /// - `slow-link`, `clog`: all links are slow for a while, or one link holds its messages back.
+  /// - `partition`, `one-way`: hosts are cut off, sometimes with a bridge, or one link is cut in one direction.
+  /// - `crash`: a process crashes, possibly within an input, or its host loses power. That can tear records.
+  /// - `restart`: crashed hosts return while the faults last, and not only at their end.
+  /// - `pause`, `clock`: a process stops for a while, clocks drift, and hosts are suspended.
+  /// - `descriptors`: a process can neither open nor accept streams for a while.
+  /// - `corruption`, `garbage`: datagrams have a flipped bit, or were sent by no host.
+  /// - `disk`: fsync fails, or a write is short.
   std::string families =
       "loss,duplication,reorder,reset,congestion,slow-link,clog,partition,one-way,crash,restart,pause,clock,"
       "descriptors";
@@ -67,6 +78,7 @@ public:
   /// Lets drawn faults crash a host that was added in another way. `restart` must start it again.
   void allow_crashes(host which, std::function<void()> restart);
   /// Returns the program on a host, or a null pointer while the host is down. The program must be a `Program`.
+  /// Do not store the pointer: a crash destroys the program.
   template <class Program>
   [[nodiscard]] Program* running(host which) {
     return as<Program>(program_on(which));

@@ -1,7 +1,10 @@
-"""A node of an artillery cluster in an asyncio program. docs/reference/other-languages.md is the guide.
+"""A node of an artillery cluster in an asyncio program. docs/embedding/c-and-python.md is the guide.
 
     async with artillery.Node(cluster="orders", expect=3) as node:
         await node.put("limit", "100")
+
+The wheel contains the shared library. To load another one, set ARTILLERY_LIBRARY to its path. A package without the
+library searches the system's library path, the Python environment's `lib`, and /usr/local/lib.
 """
 
 from ._errors import (Compacted, Error, InvalidArgument, LibraryNotFound, LockLost, MapFull, NoSpace, NotJoined,

@@ -1,4 +1,4 @@
-"""Connects a node of the library to an event loop, through its descriptor. No thread of the library runs Python code."""
+"""Connects a node to an event loop, through its descriptor. No thread of the library runs Python code."""
 
 from __future__ import annotations
 

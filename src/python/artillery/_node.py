@@ -60,9 +60,13 @@ def _terms(ttl: float, grace: float, ends_with_node: bool, timeout: float | None
 class Node:
     """A complete cluster node. It runs on threads of the library, so a busy event loop does not make it fail.
 
-    Create and use it in coroutines of one event loop. Each keyword is a setting of docs/reference/other-languages.md; None means
-    the default. Times are in seconds. Every coroutine can be cancelled; a cancelled write may still take effect. The
-    node's log goes to the logger "artillery".
+    Create and use it in coroutines of one event loop. Each keyword is a setting of `artillery_node_create` in
+    artillery.h; None means the default. `seeds` and `tags` stand for the settings that can be repeated.
+
+    Times are in seconds. Reads and writes time out after 5 s by default. Every coroutine can be cancelled; a cancelled
+    write may still take effect. The node's log goes to the logger "artillery".
+
+    In a forked child, calls raise NotRunning. So do those of daemon threads at exit, without a traceback.
     """
 
     if TYPE_CHECKING:  # at run time, the library checks the settings
@@ -149,7 +153,8 @@ class Node:
     async def __aexit__(self, *details: object) -> None:
         """Tries to leave for at most two seconds, and closes the node. A cancellation meanwhile closes it at once.
 
-        A node that stores a shared chain on disk closes without leaving.
+        A failed leave raises nothing. A node that stores a shared chain on disk closes without leaving. A chain is
+        shared if `expect` is 2 or more, or after a resize.
         """
         try:
             if GeneratorExit not in details:  # a coroutine that is being destroyed cannot wait
@@ -315,7 +320,10 @@ class Node:
             raise c.error_of_status(status)
 
     async def set_tags(self, tags: Mapping[str, str]) -> None:
-        """Replaces all tags of this node. `members()` shows them shortly afterwards, and others report UPDATED."""
+        """Replaces all tags of this node. `members()` shows them shortly afterwards, and others report UPDATED.
+
+        Omit the reserved keys "replica" and "chain", which `Member.tags` can contain.
+        """
         listed = values.to_tags(tags)
         await self._calls.call("set_tags", listed, len(listed))
 
@@ -362,7 +370,7 @@ class Node:
                zone_tag: str = "zone") -> list[Member]:
         """Returns up to `count` owners of a key among the present members with all of `tags`.
 
-        Each side of a split network has its own owners. An empty `weight_tag` or `zone_tag` ignores weights or zones.
+        Each side of a network partition has its own owners. An empty `weight_tag` or `zone_tag` ignores that tag.
         """
         group = values.to_tags(tags or {})
         options = c.OwnerOptions(group, len(group), to_text(weight_tag, "weight_tag"), to_text(zone_tag, "zone_tag"))

@@ -44,6 +44,7 @@ class Session:
     """Keeps objects alive while this process runs and reaches the chain. `Node.session` opens one.
 
     `async with` closes it. If it is lost earlier, the block is cancelled, and raises SessionEnded.
+    Keep a reference to it: garbage collection closes a session or lock, with a warning.
     """
 
     _error: type[SessionEnded] = SessionEnded
@@ -152,6 +153,7 @@ class Lock(Session):
     """A lock that was acquired by `Node.lock` or `Node.try_lock`. It is a session of its own, and is used only once.
 
     `async with` releases it. If it is lost earlier, the block is cancelled, and raises LockLost.
+    If the chain does not confirm the release, the end of the block raises OutcomeUnknown.
     """
 
     _error = LockLost
