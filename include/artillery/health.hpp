@@ -23,7 +23,7 @@ enum class finding_code : std::uint8_t {
   /// The node is leaving, and waits until another node has taken over its replica or its vote.
   leaving,
   /// The node has not bootstrapped or reached its chain. For an empty node that waits to join a running cluster, this
-  /// is only a warning. A node that needs no chain also needs `--expect 0` (`node_config::expect`).
+  /// is only a warning. To run without a chain, use `--expect 0 --no-chain` (`node_config::needs_chain`).
   no_chain,
   /// There are two chains, two processes with one node id, or data directories that contradict each other. See
   /// docs/operating/life-cycle.md, or docs/operating/recovery.md if a lost node has returned after a recovery.
@@ -42,8 +42,8 @@ enum class finding_code : std::uint8_t {
   chain_stopped,
   /// The node cannot reach any replica that accepts writes.
   head_unreachable,
-  /// A write from this node has been pending for at least a second, or all its writes have timed out for 6 s. After 10
-  /// s without a reply, the node is not ready.
+  /// A write from this node has been pending for at least a second, or all its writes have timed out for 6 s.
+  /// After 10 s without a reply, the node is not ready.
   write_unanswered,
   /// Strong reads on this node have timed out for 6 s. The finding clears 5 s after the last timeout.
   reads_unanswered,
