@@ -24,7 +24,11 @@ class chains_module;
 ///     config.directory = "/var/lib/orders";
 ///     config.chains = artillery::chains::layout({.count = 12});
 ///
-/// The node's calls then go to the chain of their key. docs/reference/many-chains.md says what each of them means.
+/// The node's calls then go to the chain of their key. docs/operating/sharding.md says how their guarantees change.
+/// `async_put_some` stops before the first key of another chain, so call it again for the rest. `try_read` answers only
+/// for chains with a replica at this node. `async_acquire_lock` uses the chain of its key, but `async_lock` needs a
+/// session from `node::at`. `replicated_log`, `async_engine_barrier` and `node::async_back_up` are refused.
+///
 /// All functions may be called from any thread. At a node without a table of chains, the asynchronous ones fail with
 /// `errc::invalid_configuration`. They fail with `errc::not_running` unless the node runs, and cannot be cancelled.
 namespace artillery::chains {
@@ -135,6 +139,9 @@ class client_impl;
 
 /// Reads and writes the objects of many chains in a program that is no member of the cluster. Its calls mean the same
 /// as those of a node. The destructor ends them.
+///
+///     artillery::chains::client client{executor, {.cluster = "shop", .count = 12, .root = replication_addresses}};
+///     client.async_run(asio::detached);
 class client : public replication::object_handle {
 public:
   /// Creates a client, which starts nothing before `async_run`.

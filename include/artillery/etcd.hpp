@@ -6,7 +6,7 @@
 
 #include "artillery/chains/table.hpp"
 
-/// Keeps the table of views in etcd 3.4 or later, in place of a root or of voters: see docs/reference/etcd.md.
+/// Keeps the placement table in etcd 3.4 or later, in place of a root or of voters: see docs/operating/etcd.md.
 ///
 ///     auto table = artillery::etcd::open_table({.endpoints = {"http://10.0.0.1:2379"}, .prefix = "/orders/"});
 ///     config.chains = artillery::chains::layout({.count = 12, .table = table});
@@ -15,10 +15,13 @@ namespace artillery::etcd {
 /// Where etcd is, and how to connect to it: the argument of `open_table`.
 struct config {
   /// Client URLs of the members of one etcd cluster, such as `https://etcd-1:2379`; at most 16. List all members.
+  /// Nodes connect directly, and ignore proxies in the environment. They resolve the names every 5 s. During an outage
+  /// of DNS, they keep using the last known addresses, and a node that has none waits.
   std::vector<std::string> endpoints{};
   /// Start of all keys; required. Each cluster needs its own, such as `/artillery/orders/`. A missing `/` is appended.
   std::string prefix{};
   /// PEM file with the authorities that may sign etcd's certificates. If it is empty (default), those of the system.
+  /// With `https://`, a node verifies etcd's certificate and its host name.
   std::string ca_file{};
   /// @{
   /// PEM files with a client certificate and its unencrypted key; both or none. Each new connection reads them again.

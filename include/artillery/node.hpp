@@ -59,15 +59,28 @@ using recover_signature = void(std::error_code, recovery_report);
 ///     node.async_run(…);                                       // owns all background work
 ///     co_await node.async_put("limit", "100", use_awaitable);  // waits until the chain is formed
 ///
-/// docs/reference/node.md explains how a chain is formed, and docs/operating/life-cycle.md how it changes.
+/// docs/operating/life-cycle.md explains how a chain is bootstrapped, and how it changes. To connect the modules
+/// without a node, use `async_forward_seeds` and `async_forward_hints`.
 ///
 /// Thread safety: all member functions may be called from any thread until the destructor begins. Completion handlers
 /// run on their associated executors. The default is the node's executor.
 /// Cancellation: every operation supports per-operation cancellation. Its comment describes the effect. A call that
 /// takes an item or acquires something consumes nothing if it is cancelled on its handler's executor, as by `||`.
+/// If the context has several threads, run such a coroutine on a strand. `||` waits for the first success: if one side
+/// throws, it keeps waiting for the other, and discards the exception. So use it only with a side that always ends,
+/// such as a timer. For work under a lock, use `async_hold`.
+///
 /// The destructor cancels all operations (`asio::error::operation_aborted`) and closes all sockets. The destructor may
 /// run at any time, even in a completion handler. The destructor does not leave the cluster: call `async_leave` first.
 /// A moved-from node can only be destroyed or assigned to.
+///
+/// Signals: the library's threads block them, so they reach only the threads of your program.
+///
+/// Forking: a child never holds the lock on a data directory, so a program can restart while its workers still run. If
+/// the node's own thread forks, the child keeps the ports in use until it exits or calls `exec`. A daemon should fork
+/// before it runs a node or creates an `admin::server`, because the library's threads do not survive a fork. A child
+/// that continues a running node takes over the locks when the parent exits. It stops with `errc::directory_in_use` if
+/// another process takes one first.
 class node : public replication::object_operations {
 public:
   /// The name by which Asio finds the type of `get_executor`.
@@ -102,6 +115,9 @@ public:
   /// replaced this node, or the directory is a copy of a running node's;
   /// with `errc::invariant_broken`, which is a bug. The node continues to run after temporary
   /// failures, such as an unreachable peer or a network interface that is down.
+  /// A directory that is locked, damaged, from a newer release, or from another node or chain is left unchanged.
+  /// Of two running replicas with the same id, the older process stops, unless it holds the only copy of the data.
+  /// The start blocks the executor for a few fsyncs, and the shutdown for up to 5 s for each write that hangs.
   /// Signature: void(std::error_code).
   /// Call `async_run` only once. A second call fails with `errc::already_running` or `errc::not_running`.
   /// Cancellation: all types. The node stops permanently. Its directory is free when the call completes, unless the
@@ -131,6 +147,9 @@ public:
   /// then lost. The log and `node_status::leave_remark` explain what the node waits for. The leader of a
   /// `replicated_log` resigns, so its accepted entries finish. With `how.force()`, the node leaves at once.
   /// With a `replicated_log`, a copy includes a complete machine. So let the log run until this call completes.
+  /// That also applies to a node whose log has stopped, and to a spare with entries on disk. The call does not wait if
+  /// no replica remains, or if the logs of both nodes have stopped and the other one was complete.
+  /// A node that has just started gets five seconds to find the chain. A node with a private chain never waits.
   /// Shared state and broadcasts from before the join are delivered first: see `membership::cluster::async_leave`.
   /// Completes: when the other members have been notified, at the latest 6 s after the node has stopped waiting for
   /// another copy.
@@ -357,6 +376,7 @@ public:
 
   /// Returns the calls of the chain that holds `key`. With `node_config::chains`, use it for sessions, commands and
   /// session tokens: at the node itself, what does not fit into one slot fails with `errc::cross_slot`.
+  /// A session holds only keys of its own chain: another chain answers `errc::session_ended`.
   [[nodiscard]] replication::object_handle at(std::string_view key) const;
 
   /// Reads an object. An absent object is a valid result, not an error.
@@ -440,7 +460,11 @@ public:
   /// sets the number of copies of each. The chain stores its size, which overrides `node_config::expect` from then on.
   /// Reads and writes continue. Start new nodes before you grow. After a shrink, the dropped nodes are spares: stop
   /// them only when the chain has settled. Any node that uses the chain accepts the call. It is idempotent, and
-  /// replaces an unfinished resize.
+  /// replaces an unfinished resize. The chain must be able to commit, but a full store does not block the call.
+  /// Clients, drained nodes and nodes of another chain do not count as available. A shrink waits rather than remove the
+  /// last durable copy or the last complete state machine.
+  /// In a sharded cluster, the call stores the size of the root first. So after an interruption, only that may have
+  /// changed. The size must not be below the `replicas_min` of any node.
   /// Completes: when the size is stored; with `resize_options::wait`, when the chain has settled.
   /// Signature: void(std::error_code, resize_result). `resize_result::reason` explains each error.
   /// Errors, after which nothing has changed: errc::invalid_argument (the size is out of range, below `replicas_min` or
@@ -461,6 +485,7 @@ public:
   }
 
   /// Waits until the replicas and the voters match the chain's size, each voter answers, and no replica moves.
+  /// Every copy must be complete. A failed voter counts as pending until it returns or is replaced.
   /// The result reflects every resize and drain that completed before the call, at any node.
   /// `duration::max()` means no time limit.
   /// Signature: void(std::error_code, std::string). After errc::timed_out, the text says what is still pending.
@@ -475,6 +500,8 @@ public:
   /// Moves all replicas and the vote away from the node `which`, and gives it no new ones until `drain_options::undo`.
   /// Completes: when the cluster has stored the drain. With one chain, another node has received the replica by then.
   /// Call `async_wait_settled` before you stop the node.
+  /// The drain survives restarts. One chain stores 31 drains, and then forgets the oldest one of an absent node. A
+  /// sharded cluster forgets a drained node that has been absent for `chains::config::replace_after`.
   /// Signature: void(std::error_code, std::string). The text explains each error.
   /// Errors: errc::unknown_member; errc::last_copy (too few nodes would remain); errc::not_serving (no shared chain is
   /// in force here); errc::invalid_argument (the timeout is not above 0); errc::unsupported_version (finish the
@@ -542,6 +569,8 @@ public:
 
   /// Asks all nodes of the chain whether any one node can be stopped or killed now, without losing data or stopping the
   /// chain. During a rolling restart, call this function before you stop each node.
+  /// The chain needs more than `replicas_min` replicas, all complete, and one voter more than a majority. No node may
+  /// be catching up, or waiting to join a chain that is too short. Each pair of nodes must share a cluster key.
   /// Completes: when all nodes have answered, or after `timeout` (default: 1 s, maximum:
   /// `membership::query_timeout_max`). The text says what is missing. If it is empty, any node can be stopped.
   /// Signature: void(std::error_code, std::string).

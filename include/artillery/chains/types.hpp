@@ -18,7 +18,7 @@
 #include "artillery/replication/view.hpp"
 
 /// @file
-/// Many chains over many nodes: see docs/reference/many-chains.md.
+/// Settings and status of a sharded cluster: see docs/operating/sharding.md.
 
 namespace artillery::chains {
 
@@ -27,7 +27,14 @@ inline constexpr std::size_t replicas_per_node_max = 16;
 /// The tag of a node that names its zone. The replicas of a chain are spread over the zones.
 inline constexpr std::string_view zone_tag = "zone";
 
-/// Configuration of many chains, for `layout`. Set it alike at all nodes.
+/// Configuration of many chains, for `layout`. Set it alike at all nodes. After the bootstrap, a restart can change
+/// only `replace_after` and `open_store`. A node refuses a directory that was used with another `count` or kind of
+/// table.
+///
+/// All replicas of a node share one TCP port: `node_config::replication_port` + 1 with a root, and that port itself
+/// with a `table`. `node_config::store_bytes_max` applies to each replica, and `node_config::history_bytes_max` is
+/// divided by the number of copies. `node_config::replicas_min` does not apply to the root. `node::chain` describes the
+/// root.
 struct config {
   /// Number of chains, from 1 to 1,024. Choose the number of nodes that you expect: it changes only by a restore.
   /// With 1 and no `table`, the node has one chain with its own voters, as if `node_config::chains` were unset.
@@ -40,7 +47,7 @@ struct config {
   /// Length of a replica's lease, from 100 ms to one minute. A crash pauses its chains for a little longer. It cannot
   /// change later. With 0 (default), it is 300 ms with a root, 1 s with the preset `wan`, and 3 s with a `table`.
   duration lease{};
-  /// A node that is absent for this long is replaced.
+  /// A node that is absent for this long is replaced. One that cannot run any replica counts as absent, too.
   duration replace_after = std::chrono::minutes{10};
   /// Returns the store of one replica, in place of `node_config::objects`. Keep its files in `directory`, which is
   /// deleted when the replica has moved away. If it throws, the node reports that, and tries again later.

@@ -71,7 +71,16 @@ struct chain_layout {
 };
 
 /// Configuration of a node. All options have working defaults. A node with the defaults listens on the loopback
-/// interface, looks for other nodes of its cluster on this machine, and forms a chain by itself.
+/// interface, looks for other nodes of its cluster on this host, and runs a single-node cluster.
+///
+/// Most programs need only these settings. The others can keep their defaults.
+/// - `cluster`: the name that all nodes of the cluster share.
+/// - `directory`: where the node keeps its identity and its data across restarts.
+/// - `expect`: the number of replicas, usually 3.
+/// - `bind` and `replication_port`: the address and the ports at which other hosts reach the node.
+/// - `seeds`: the addresses of other nodes, if broadcasts do not reach them.
+/// - `keys`: the cluster key, without which anyone who reaches the ports can read and write.
+/// - `log`: the function that receives warnings and errors.
 struct node_config {
   /// Maximum value of `expect`. The limit exists because the list of founding nodes must fit into a member's tags.
   static constexpr std::size_t expect_max = 7;
@@ -106,10 +115,11 @@ struct node_config {
   /// eight digits of the node id are used.
   std::string name;
   /// Id of the node. If the id is not set (default), the node uses the id stored in `directory`, or generates a random
-  /// one.
+  /// one. If the stored id is empty, the node recovers it from its vote or its data.
   node_id id;
   /// Tags of the node, which are sent to all members. The keys `replica_tag` and `chain_tag` are reserved. The total
-  /// size of the tags is at most `tags_size_max(expect)` bytes, counted as for `membership::tags_size_max`.
+  /// size of the tags is at most `tags_size_max(expect)` bytes, counted as for `membership::tags_size_max`. The node
+  /// does not store its tags, so pass them at each start.
   membership::tag_map tags;
 
   // --- addresses and storage ---
@@ -120,10 +130,16 @@ struct node_config {
   ///
   /// A node that restarts without its stored vote counts as a failed voter until the chain has replaced that vote. So
   /// without `directory`, restart one node at a time, and call `node::async_wait_settled` after each.
+  ///
+  /// Never copy a directory to another node. A starting node pings the address in the directory's file `address`, and
+  /// fails with `errc::node_id_in_use` if the original answers. It then refuses the copy until you remove that file.
+  /// An address of another host that does not answer delays the start by 0.5 s, or by 2 s with the preset `wan`.
   std::string directory;
   /// Whether the chain's objects are written to `directory`, if that is set (default: true). A chain whose nodes all do
   /// so acknowledges only writes that are on their disks, and has them again after a restart of all nodes. With false,
-  /// this node keeps the objects in memory only.
+  /// this node keeps the objects in memory only. It then does not remove another replica merely because that one
+  /// leaves. So a chain with two durable replicas and one in memory loses nothing if you stop its nodes in turn.
+  /// A single-node cluster with data on disk refuses to start with false.
   bool store_objects = true;
   /// Store for the chain's objects, if this node becomes a replica. It must not be used by anything else. If the store
   /// is not set (default), the objects are in memory. A `replication::engine_store`, for data larger than memory, needs
@@ -158,15 +174,20 @@ struct node_config {
   timing_preset timings = timing_preset::lan;
 
   // --- the chain ---
-  /// Number of nodes that form the chain. The number must be the same at all of these nodes. See docs/reference/node.md
-  /// for details. With 1 (default), this node alone forms the chain, at once. With 2 to `expect_max`,
-  /// the chain is founded when that many nodes are known. The nodes with the lowest ids found it, after each of them
-  /// has confirmed the same list of nodes. The founding nodes then vote on the views of the chain. All other nodes are
-  /// clients of the chain, and replace replicas that fail. With 0, this node never hosts a replica. It is a client of
-  /// the chain that other nodes form, or of the only node with 1 if no node expects others.
-  /// No chain is founded beside a member that holds data under other settings. The chain of a lone node is private
-  /// until `node::async_resize`, or a restart with data and a higher number. Once a chain exists, its size is the
-  /// number of its voters, or that of the last resize. Before any resize, a higher number at all voters grows it.
+  /// Number of nodes that form the chain. See docs/operating/life-cycle.md.
+  /// - 1 (default): a single-node cluster. Its chain is private until `node::async_resize`, or a restart with data
+  ///   and a higher number. From then on it is shared, even at size 1, and the node needs a UDP port for its vote.
+  /// - 2 to `expect_max`: the chain is bootstrapped when that many nodes with the same number are known. Those with the
+  ///   lowest ids become its replicas and voters. The others are spares, which replace replicas that fail. A node that
+  ///   is bound to loopback forms a chain only with nodes on the same host.
+  /// - 0: this node never hosts a replica. It is a client of the chain that other nodes form. If no node expects
+  ///   others, it uses the only node with 1, and stays with that node even if a shared chain appears later.
+  ///
+  /// No chain is bootstrapped beside a member that holds data under other settings. If that member stops, the new nodes
+  /// wait until it returns and shares its chain, a restored node joins them, or they restart.
+  ///
+  /// Once a chain exists, its size is the number of its voters, or that of the last resize. Before any resize, a higher
+  /// number at all voters grows it, but a lower one never shrinks it.
   std::size_t expect = 1;
   /// Selects the replica that answers reads of this node.
   read_routing reads = read_routing::own_replica;
@@ -249,18 +270,23 @@ struct node_config {
   /// Memory for the maps of other members, in bytes (default: 256 MiB): see `membership::config::maps_bytes_max`.
   std::size_t maps_bytes_max = std::size_t{256} << 20U;
 
-  /// Many chains, for more data than one machine holds: see docs/reference/many-chains.md. By default, there is one.
+  /// Shards, for more data than one host holds: see docs/operating/sharding.md. By default, there is one chain.
   chain_layout chains = {};
 
   /// Number of replicas that must have a write before it is acknowledged, from 1 (default) to `expect`. With many
   /// chains, it applies to each data chain, and is at most their `copies`. While a chain has fewer replicas, writes
   /// wait until their deadline, and reads continue. Set it alike at all nodes. It has no effect if `expect` is 0.
+  /// Writes in flight complete when enough replicas have them, or fail with `errc::outcome_unknown`. Reads may see them
+  /// earlier. While there are enough replicas, `acknowledgement::head` still completes after the first copy.
+  /// Run a `replicated_log` on at least this many replicas, or its writers soon block.
   std::size_t replicas_min = 1;
   /// Set it to false, with `expect` 0, in a cluster that uses only membership and shared state. The node is then
   /// healthy without a chain, as long as no member hosts a replica. Default: true.
   bool needs_chain = true;
   /// Limits the memory of all replicas of this node together, except that of a root. The limits may differ between
   /// nodes. Not set (default): no limit.
+  /// The recent entries of a `replicated_log` count, too, so it caps `log_config::memory_bytes` at an eighth of the
+  /// limit. If a replica is full, new entries wait for a trim, and fail with `errc::store_full` if that frees nothing.
   std::shared_ptr<replication::memory_budget> memory = {};
   /// Time for which failed and left members stay listed, with their shared state (`membership::config::tombstone`).
   /// At least 20 s with the preset `local`, 60 s with `lan` and 410 s with `wan`; at most 365 days.
@@ -270,9 +296,13 @@ struct node_config {
   /// A voter that has lost its vote or cannot write it for this long is replaced, even if it has a replica. So is an
   /// absent voter whose only successor has no `directory`. Other votes follow their replicas at once. From 0 to one
   /// year. Set it alike at all nodes, and with many chains like `chains::config::replace_after`.
+  /// A successor without a `directory` gets a durable vote only if a majority of the votes remains on disk. To skip the
+  /// wait for a lost vote, replace the node by itself with `node::async_replace_node`.
   duration replace_after = std::chrono::minutes{10};
   /// With false, votes do not follow replicas, and do not move because of their zone. They still follow a resize, a
   /// drain and a removal. Set it alike at all nodes.
+  /// With true (default), a vote also moves if the failure of its zone (the tag `zone`) would leave no majority. Nodes
+  /// in the last `resize_options::keep` are exempt.
   bool replace_voters = true;
   /// Function that decides whether this node accepts a member: see `membership::config::accept`. Its result must not
   /// depend on `reserved_tags`. If no function is set (default), every member is accepted.
@@ -441,7 +471,9 @@ struct resize_options {
   /// If true, the call also waits until the replicas and the voters match the size.
   bool wait = false;
   /// Nodes that must be replicas afterwards. By default, a shrinking chain keeps the node that was asked, if that is a
-  /// sound replica.
+  /// sound replica. The list may name spares. The resize continues without a node that stays absent for 10 s.
+  /// For the other places, it prefers complete state machines, working disks, different zones, and voters, in this
+  /// order. In a sharded cluster, the list applies only to the root.
   std::vector<node_id> keep = {};
   /// With many chains: the size of their root. With 0 (default), it is the number of copies, but 3 for two copies on
   /// three or more nodes.
@@ -537,8 +569,16 @@ struct forced_chain {
 };
 
 /// There is no working chain, or more than one, and the nodes cannot resolve the conflict themselves.
+///
+/// A node that finds only an unrelated chain reports `two_chains` if it has a vote or data of its own chain, and its
+/// requests fail. With neither, as on a spare, it uses the other chain until it restarts. With data, but no vote and no
+/// record of its chain, it sets that data aside and joins.
+///
+/// A single-node cluster refuses all requests with `two_chains` if it finds a shared chain that misses a node with its
+/// id or address. In the first minute, its name counts, too. It also refuses them beside a resized chain, unless it is
+/// not sharded, has data, and has run since before that chain's bootstrap.
 struct chain_conflict {
-  /// Kinds of conflict. docs/reference/node.md says how to resolve them.
+  /// Kinds of conflict. docs/operating/life-cycle.md says how to resolve them.
   enum class reason : std::uint8_t {
     contradiction,   ///< nodes have confirmed lists of founding nodes that exclude each other
     member_lost,     ///< a listed node restarted before the chain was founded
