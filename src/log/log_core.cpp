@@ -406,6 +406,8 @@ void log_core::tend_failure(const log_step& step) {
 }
 
 /// L4: the window waits for this replica's journal. So the chain should continue without one that makes no progress.
+/// It is blocked if its journal fails or hangs, if its state machine does not start within `apply_timeout`, or if that
+/// has stopped and the journal exceeds the limit for catching up.
 void log_core::watch_blockage(const log_step& step) {
   if (can_continue_journal())
     halted_since_.reset();
@@ -449,6 +451,7 @@ void log_core::catch_up(const machine_report& own, const log_step& step) {
 }
 
 /// Returns where the journal must begin anew, if it must.
+/// Evidence (durable, or removed): as in `compaction::trim`, for all its entries.
 std::optional<position> log_core::new_beginning() const noexcept {
   const window_bounds& window = follower_.bounds();
   const position own = own_position();

@@ -13,7 +13,8 @@
 #include "artillery/effects.hpp"
 #include "artillery/replication/types.hpp"
 
-// The two cores that carry the backup of a chain from a replica to another node (docs/internals/many-chains.md).
+// The two cores that carry the backup of a chain from a replica to another node
+// (docs/internals/register-and-log-formats.md).
 
 namespace artillery::chains {
 

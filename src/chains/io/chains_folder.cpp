@@ -166,6 +166,7 @@ std::error_code chains_folder::replace(std::size_t chain, const std::string& res
   return error ? error : net::sync_file(path_of(chain));
 }
 
+/// Evidence (durable): only the deletion in `replica_host::tend_outsider` names a directory `<index>.erased`.
 void chains_folder::finish_erasures() const {
   for (std::size_t chain = 0; chain < count_; ++chain) {
     std::error_code ignored = clear_erased(chain);

@@ -22,7 +22,7 @@ struct planned_move {
 [[nodiscard]] std::uint64_t space_needed(const table_rows& table, std::size_t chain);
 
 /// Counts what the table wants at each node, and finds the next change by the rules of placement
-/// (docs/internals/many-chains.md). It keeps references to its arguments.
+/// (docs/internals/sharding.md). It keeps references to its arguments.
 class placement {
 public:
   /// Nodes that have been absent since `lost_before` are replaced. So are those with trouble since `unfit_before`.

@@ -21,6 +21,10 @@ inline constexpr std::uint64_t founding_incarnation = 1;
                                 std::uint64_t time_of_day);
 
 /// Founds the cluster, and writes what `plan` returns. A wrong or a second planner costs copying, and never data.
+///
+/// It writes `cluster` when enough nodes are present and none of them knows a cluster, and then the first views. If a
+/// node has a restored backup, the nodes with the data write those instead.
+/// A node that has been cut off from the table for 3 s says so in its tag, and the next lowest one plans.
 class planner {
 public:
   explicit planner(detail::random random) noexcept : random_{random} {}

@@ -219,6 +219,11 @@ void replica_host::admit_wanted(hosted& own, const situation& now, step& at) {
   }
 }
 
+/// Deletes a replica that has moved away, with its log and engine, but not its saved data. It first stops asking to
+/// join, waits for `admission_time`, and reads the table again.
+/// Evidence (durable): R15 with the tail of the table's view, which waits for its disks, and whose replicas have all
+/// just answered (M3). One of them must have a working disk and store. After a resize to one copy, see
+/// `fresh_copy_check`.
 void replica_host::tend_outsider(hosted& own, const situation& now, table_copy& copy, step& at) {
   const node_id& self = at.settings.id;
   const auto does_without = [&](const replication::view& view) {

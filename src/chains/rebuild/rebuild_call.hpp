@@ -11,8 +11,9 @@
 
 namespace artillery::chains {
 
-/// One call of `async_rebuild` (docs/internals/many-chains.md, "Rebuilding the table"). It takes one census after
+/// One call of `async_rebuild` (docs/internals/sharding.md, "Rebuilding the table"). It takes one census after
 /// another, and decides from each. It stores nothing, so another call can continue after a crash.
+/// Of two calls at once, the one with the lower rank gives up.
 class rebuild_call {
 public:
   /// `drawn`: 64 random bits. `begins_at`: when this node can be expected to know the others.

@@ -13,7 +13,7 @@
 #include "artillery/chains/table.hpp"
 #include "artillery/node_id.hpp"
 
-// The rows of the table of views (docs/internals/many-chains.md, "The table"). A chain is named by its index.
+// The rows of the placement table (docs/internals/register-and-log-formats.md). A chain is named by its index.
 
 namespace artillery::chains {
 

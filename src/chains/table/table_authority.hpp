@@ -21,6 +21,8 @@ struct replica_question {
 };
 
 /// The authority of all replicas of a node. One read of the node's stamp renews all their leases (M2).
+/// If the stamp has changed, the node reads it again together with its views. By default, it reads every 100 ms, at the
+/// tick at which its replicas ask.
 class table_authority {
 public:
   void ask(replica_question next, step& at);

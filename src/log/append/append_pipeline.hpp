@@ -38,6 +38,10 @@ struct sent_append {
 ///
 /// Each append names the one before it, and the head takes it only after that one. So if an append is refused, none of
 /// the later ones can ever be taken.
+///
+/// An append that is not full waits up to about a millisecond for more entries. Nothing is sent while half of
+/// `memory_bytes` is in flight. The entries of a busy or unaccepted append are retried, unless they are cancelled or
+/// expired. Any other refusal, such as a full disk, fails them.
 class append_pipeline {
 public:
   static constexpr std::size_t appends_max = 16;

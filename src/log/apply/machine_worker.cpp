@@ -285,6 +285,9 @@ void machine_worker::apply(const machine_job& job, machine_result& result) {
   result.last_applied = job.entries.back().index;
 }
 
+/// Evidence (durable), for the former state: the snapshot is checked and not older, and no check objects to that state.
+/// Evidence (consent), otherwise: an operator has emptied the state machine after a verdict, or has removed
+/// `machine/restored` after a restore. The latter does not apply to a `disk_state_machine`.
 void machine_worker::load_snapshot(const machine_job& job, machine_result& result,
                                    const std::function<void()>& report_progress) {
   const std::string name = snapshot_name(has_file(folder_, snapshot_names::unloaded));

@@ -23,6 +23,14 @@ struct digest_demand {
 
 /// L8: chooses the indexes of digests, so that all nodes hash the same states, and spend little time on it.
 /// See docs/internals/replicated-log.md, "Digests".
+///
+/// The *cost* of a digest is the duration of the shorter of the last two, at the slowest node. A node hashes
+/// - at a multiple of `digest_interval` whose level spans 10 costs, if its last digest ended 3 costs ago,
+/// - at a snapshot, if its digests resume applying, and at most once in 10 costs,
+/// - after 1 s without an entry, if its last digest ended 100 costs ago,
+/// - when another node has begun a digest at the index where this one is idle,
+/// - for the first comparison of another node.
+/// The first digest after a start, load or recovery always blocks `apply`, since that state is unchecked.
 class digest_schedule {
 public:
   static constexpr duration long_digest = std::chrono::seconds{1};

@@ -289,6 +289,8 @@ void disk_worker::perform(const disk::reset& job, disk_result& /*result*/) {
   journal_.reset(job.at);
 }
 
+/// Deletes the former snapshot, and a journal that ends before the new one.
+/// Evidence (durable): the new snapshot is synced, and the journal continues it.
 void disk_worker::perform(const disk::accept_received& /*job*/, disk_result& result) {
   const auto& partial = received_.partial;
   const bool is_whole = partial && partial->offset == partial->of.size;
@@ -330,6 +332,7 @@ void disk_worker::perform(const disk::mark_loaded& job, disk_result& /*result*/)
   if (snapshot_ && job.is_loaded) linked_bytes_ = std::min(job.linked_bytes, snapshot_->size);
 }
 
+/// Evidence (durable), for the former snapshot: the new one is synced, and the journal continues it.
 void disk_worker::perform(const disk::accept_written& /*job*/, disk_result& result) {
   const bool is_done = written_ && written_ == snapshot_ && !has_file(folder_, snapshot_names::writing);
   if (!is_done) {
@@ -348,6 +351,7 @@ void disk_worker::perform(const disk::accept_written& /*job*/, disk_result& resu
   written_.reset();
 }
 
+/// Evidence (durable): the synced state machine and the journal have all entries of the snapshot.
 void disk_worker::perform(const disk::erase_snapshot& /*job*/, disk_result& /*result*/) {
   unsettle();
   if (must_load_) {

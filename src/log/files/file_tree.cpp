@@ -30,6 +30,8 @@ void remove_tree(files& folder, const std::string& name, const progress_hook& pr
   });
 }
 
+/// Evidence (durable): the snapshot's file is gone, or refers to another directory. While that file is damaged, all
+/// directories stay until the snapshot is replaced or deleted.
 std::string remove_obsolete(files& folder, std::span<const std::string> roots, const progress_hook& progress) {
   std::string problem;
   for (const std::string& each : roots) {

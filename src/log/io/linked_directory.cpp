@@ -81,6 +81,7 @@ bool linked_directory::is_lost_mark(const std::string& name, std::error_code err
   return error == std::errc::no_such_file_or_directory && name == snapshot_names::unloaded && !target_of(name).empty();
 }
 
+/// Evidence (removed): no name in the log's directory refers to these files any more.
 void linked_directory::sweep(const std::filesystem::path& store) {
   std::vector<std::string> names;
   throw_file_error(list_names(names), "open", path_of({}));

@@ -13,6 +13,7 @@ namespace artillery::replication::machines {
 ///
 /// The new content is built in `<name>.artillery-staging`, and is renamed to `-staged` when it is durable. The old one
 /// stays as `-replaced` until a new one has opened; one that has not leaves as `-failed`. All functions throw.
+/// Evidence (durable), for deleting the old content: the snapshot that has replaced it is synced, and has opened.
 class owned_directory {
 public:
   /// Follows symbolic links, so that a swap does not replace one.

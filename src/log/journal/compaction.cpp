@@ -101,6 +101,8 @@ void compaction::flush(file_demand demand, applier& machine, local_log& log, con
   trim({std::min(last + 1, demand.entries_from), is_full ? 0 : std::min(kept, room_)}, log, step);
 }
 
+/// Evidence (durable): the synced state machine or its snapshot has these entries (L5).
+/// Evidence (removed), in a log without state machines: `async_trim` has removed them.
 void compaction::trim(disk::trim what, local_log& log, const log_step& step) {
   const std::uint64_t size = log.stored().journal_bytes;
   if (!log.is_settled() || what.before <= log.stored().first || size <= what.kept_bytes) return;

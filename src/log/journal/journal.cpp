@@ -123,6 +123,7 @@ std::string journal::open_newest() {
 }
 
 /// The damage reaches the end of the journal. The window or another node can supply these entries.
+/// A newest segment without a valid batch is kept as `damaged-…`.
 std::string journal::continue_before_damage(std::uint64_t offset) {
   const journal_segment damaged = segments_.back();
   std::string copy = copy_segment_aside(*folder_, damaged);
@@ -231,6 +232,8 @@ void journal::write_mark() {
   }
 }
 
+/// Evidence (durable): the end of an interrupted write was never reported as synced, so the window or another node has
+/// it.
 void journal::repair_tail() {
   const journal_segment& newest = segments_.back();
   if (tail_ == tail_state::too_long) folder_->truncate(newest.name(), newest.size);
@@ -352,6 +355,7 @@ void journal::close_damaged_newest() {
 }
 
 /// A segment ends where the next one begins. So the damaged file still supplies its entries before `from`.
+/// Evidence (durable), for a segment that is replaced: the verified and synced patch has all its entries (L9).
 void journal::patch(std::uint64_t from, std::span<const batch> batches) {
   std::optional<journal_patch> written = std::exchange(patch_, std::nullopt);
   remove_leftovers();

@@ -83,7 +83,7 @@ struct machine_report {
   }
 };
 
-/// A request or a reply between two logs (docs/internals/replicated-log.md, "Messages").
+/// A request or a reply between two logs (docs/internals/register-and-log-formats.md).
 struct peer_message {
   enum class kind : std::uint8_t {
     report = 0,    // as a reply also: it does not have what was asked for; with `index`: see `change_watch`

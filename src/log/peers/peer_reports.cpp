@@ -15,6 +15,8 @@ namespace artillery::replication::machines {
 
 namespace {
 
+/// A report is valid for three idle intervals. Reports are more frequent while entries arrive, and most frequent while
+/// this node waits for the other one.
 constexpr duration report_lifetime = std::chrono::seconds{3};
 constexpr duration idle_report_interval = std::chrono::seconds{1};
 constexpr duration busy_report_interval = std::chrono::milliseconds{50};

@@ -12,6 +12,8 @@
 namespace artillery::replication::machines {
 
 /// Exchanges reports with the replicas, and draws the conclusions from them.
+/// A replica of release 0.3 does not evict itself when its journal stops. So the window stops waiting for it if enough
+/// other replicas are complete.
 class peer_reports {
 public:
   /// Call this before any conclusion is drawn. It also forgets old reports.

@@ -15,6 +15,8 @@ namespace artillery::replication::machines {
 
 /// Stops a snapshot before it takes the space that the state machine and the replica need. The size of a snapshot is
 /// known only at its end.
+/// A snapshot for another node leaves room for the largest compaction and three margins. One that replaces a journal
+/// leaves half a margin.
 class snapshot_limit {
 public:
   /// After a snapshot did not fit, this many are refused at their start, unless there is more space.

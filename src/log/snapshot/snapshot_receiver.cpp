@@ -108,6 +108,7 @@ void snapshot_receiver::handle_failure(const progress_hook& progress) {
   }
 }
 
+/// Evidence (uncommitted): a partly received snapshot never counted as a copy.
 void snapshot_receiver::erase(const progress_hook& progress) {
   now_ = {};
   check_ = {};

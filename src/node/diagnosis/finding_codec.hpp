@@ -8,7 +8,7 @@
 #include "artillery/bytes.hpp"
 #include "artillery/health.hpp"
 
-// The findings of a node in a survey. docs/internals/node.md describes the format.
+// The findings of a node in a survey. docs/internals/register-and-log-formats.md describes the format.
 
 namespace artillery::detail {
 

@@ -10,7 +10,7 @@
 
 namespace artillery::detail {
 
-/// What a node reports about its replica in a survey. docs/internals/node.md describes the text.
+/// What a node reports about its replica in a survey. docs/internals/register-and-log-formats.md describes the text.
 struct replica_answer {
   /// Payload of the question. Its topic is `node_config::ping_topic`, so older releases send an empty answer at once.
   static constexpr std::string_view question = "figures";

@@ -11,6 +11,9 @@ namespace artillery::detail {
 
 /// Connects the node's client and register to the chain that `formation` has chosen, and decides when the user's calls
 /// are served. The client and the replica of a node always use the same chain.
+///
+/// A returning node may know only voters that are gone. Its client finds the chain through the members' tags. The node
+/// then asks the voters of that view for their term, until its replica has caught up.
 class chain_contact {
 public:
   /// Returns true if a replica of the chain has answered for the first time.

@@ -16,7 +16,7 @@ namespace {
 /// A query names at most this many members, since it must fit into a datagram. Otherwise it asks all.
 constexpr std::size_t surveyed_by_name_max = 24;
 
-// --- the questions of releases up to 0.4: see docs/internals/node.md ---
+// --- the questions of releases up to 0.4: see docs/internals/register-and-log-formats.md ---
 
 constexpr std::string_view epoch_question = "epoch";
 constexpr std::string_view machine_question = "machine";

@@ -12,6 +12,7 @@ namespace artillery::detail {
 namespace {
 
 constexpr duration write_back_interval = std::chrono::seconds{1};
+/// A node without a replica waits this long, since the replicas may know a later size.
 constexpr duration outsider_write_back_delay = std::chrono::seconds{5};
 
 }  // namespace

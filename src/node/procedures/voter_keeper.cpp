@@ -10,6 +10,7 @@ namespace artillery::detail {
 
 namespace {
 
+/// Backoff after a failed hand-over. The next attempt prefers another successor.
 constexpr duration hand_over_pause_min = std::chrono::milliseconds{250};
 constexpr duration hand_over_pause_max = std::chrono::seconds{8};
 /// No event reports that a vote can be written again.

@@ -30,6 +30,7 @@ struct planned_voters {
 };
 
 /// Chooses the next voters of the newest view, within one step. docs/internals/node.md has the rules.
+/// A voter without a replica is swapped at once, since the admission backoff already limits flapping.
 class voter_plan {
 public:
   /// `lost`: voters that have not worked for `replace_after`. `failed`: new voters of failed hand-overs, oldest first.

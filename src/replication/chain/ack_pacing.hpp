@@ -14,6 +14,10 @@ namespace artillery::replication {
 /// Decides when a replica acknowledges. The writers have their answers by then, and an acknowledgement costs a message
 /// at each replica. So while commits follow each other closely and nobody waits for one, several share an
 /// acknowledgement. That is safe: the other replicas only keep their objects dirty for longer.
+///
+/// The tail delays nothing while a middle replica has a waiter or little room (`commit_demand`), or just after a query
+/// for the watermark. Nor does it delay what a writer needs for its answer, records of an earlier epoch, or records
+/// that have passed a replica of release 0.3.
 class ack_pacing {
 public:
   /// After somebody has waited for a commit, nothing is delayed for this many times `delay_max`.

@@ -24,6 +24,12 @@ struct held_data {
 /// disk is never full, and no copy is due.
 ///
 /// The measurement includes the replica's engine, and the other accounts of its `space_budget`.
+///
+/// The *room* is the free space beyond the margin, the engines' unwritten data, and the largest copy of any account. A
+/// full disk takes writes again with a quarter of the margin as room. A disk is *tight* if all copies would leave less
+/// room than two margins and an eighth of the largest copy.
+/// A copy is due when the log is long (`disk_usage::is_log_long`), after large deletes, or when it frees more than this
+/// account's share of the room.
 class disk_space {
 public:
   // --- inputs; call `update` afterwards ---

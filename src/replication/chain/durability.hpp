@@ -153,6 +153,8 @@ public:
   void took_record(time_point now) noexcept { record_at_ = now; }
   /// Returns when to note `commit` on disk, if no record brings the note along before.
   [[nodiscard]] std::optional<time_point> commit_note_at(std::uint64_t commit) const noexcept {
+    /// A replica notes its watermark in the log between records, and once after this long without one. A restart passes
+    /// the committed records straight to the store, and holds only the later ones in memory.
     constexpr duration idle_after = std::chrono::milliseconds{100};
     if (!on_disk_ || commit <= noted_commit_) return std::nullopt;
     return record_at_ + idle_after;

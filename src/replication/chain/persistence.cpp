@@ -74,6 +74,8 @@ void persistence::begin_epoch(const ledger& data, const replica_step& step) {
   last_at_adoption_ = data.log().last_seq();
   persist(kept_epoch{step.place.view().epoch}, step);
   disk_.epoch_begins();
+  // Deletes an `aside-…` that this process saved only because the chain had no disk.
+  // Evidence (durable): the node is a replica of the same history, and its new log is synced.
   if (cover_ != 0 && step.place.is_replica() && branches_ == covered_in_)
     persist(kept_covered{std::exchange(cover_, 0)}, step);
 }
@@ -182,6 +184,7 @@ void persistence::restore(restored& found) {
 
 void persistence::end_restore(const ledger& data, const replica_step& step) {
   // An incomplete checkpoint is useless, and must not damage what is written after it.
+  // Evidence (uncommitted): it never counted as a copy.
   if (data.log().last_seq() == 0) {
     persist(kept_nothing{}, step);
     persist_branches(step);
@@ -247,6 +250,10 @@ bool persistence::is_in_chain(const branch_history& of_chain, const version& at_
          !of_chain.has_parted_from(branches_, data.known_committed());
 }
 
+/// Evidence (durable), for the caller that then deletes the log: the tail has the committed records by R15, and the
+/// view waits for the disk of a replica. Otherwise they are saved as `aside-…`.
+/// Evidence (uncommitted), for the later records: an ordinary view change has left them out. If a branch has, they are
+/// saved as `unconfirmed-…`.
 void persistence::save_unshared(const branch_history& of_chain, const version& at_tail, bool is_chain_durable,
                                 const ledger& data, const replica_step& step) {
   if (!disk_.on_disk() || mutant(mutation::erases_unshared_data)) return;

@@ -17,6 +17,8 @@
 namespace artillery::replication {
 
 /// Sends records down the chain and watermarks up (R4, R5), and notices when that flow stops.
+/// A replica sends at most `link_bytes_max` and one record without an acknowledgement. That also bounds how much more
+/// than the head a middle replica holds.
 class pipeline {
 public:
   void begin_epoch(const ledger& data, const replica_step& step) noexcept;

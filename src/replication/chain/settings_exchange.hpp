@@ -18,7 +18,7 @@ namespace artillery::replication {
 [[nodiscard]] std::size_t value_size_in_log_max(const replica_config& config) noexcept;
 
 /// The settings of a chain's replicas: sent to neighbours and clients, compared, and applied where another replica has
-/// a smaller limit. See "Settings that differ" in docs/internals/replication.md.
+/// a smaller limit. A client that knows the limit refuses larger values before it sends them.
 class settings_exchange {
 public:
   settings_exchange(const replica_config& config, storage where);

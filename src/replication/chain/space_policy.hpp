@@ -14,6 +14,10 @@ namespace artillery::replication {
 /// What the chain does about full disks: which writes the head refuses, and when a node
 /// returns. All of it is advisory: a mistake costs a view or a refusal, and no data. See "Full disks" in
 /// docs/internals/replication.md.
+///
+/// The head keeps the uncommitted writes within a quarter of the least room, and answers `busy` above that. A node
+/// joins if it would have one margin and an eighth of the data as room. If the tail is tight itself, or the chain is
+/// below `replicas_min`, it is enough that the data fits.
 class space_policy {
 public:
   void begin_epoch(const placement& place) noexcept;

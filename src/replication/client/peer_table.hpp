@@ -50,6 +50,10 @@ struct client_peer {
 };
 
 /// The view that a client uses, and its links: first to the replicas in chain order, then to the contacts.
+///
+/// Replicas send each new view to their clients, so a failed head costs no `attempt_timeout`. Where the view never
+/// changes, a listed replica with another incarnation and no newer epoch shows that the chain was restarted. The client
+/// then drops its view and session, and its sent writes fail with `outcome_unknown`.
 class peer_table {
 public:
   explicit peer_table(const client_config& config);

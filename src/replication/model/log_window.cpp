@@ -161,6 +161,7 @@ void begin_term(const machines::log_append& plan, std::uint64_t epoch, machines:
 }
 
 /// L4. A report of another view may not cover the replicas of this one.
+/// Evidence (durable): in this view, each replica that runs a log has reported these batches as synced.
 void erase_stored_batches(const machines::log_append& plan, const head_state& on, machines::window_bounds& bounds,
                           record& into) {
   if (plan.stored_in != on.next.epoch && !mutant(mutation::trims_by_earlier_view)) return;

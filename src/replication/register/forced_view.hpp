@@ -55,6 +55,9 @@ struct force_time {
 /// chains that replace the same one by mistake.
 ///
 /// Returns nothing if `survivor` is no replica of `known`, or if the epochs are used up.
+///
+/// A force at a replica keeps the storage mode. A force with any other copy begins with `syncing`. A passive replica
+/// has its copy on disk, and is forced with `disk`.
 [[nodiscard]] std::optional<view> forced_view(const view& known, const replica_id& survivor, const member& voter,
                                               std::uint64_t drawn, const force_time& when = {});
 

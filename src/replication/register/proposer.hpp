@@ -67,6 +67,10 @@ struct proposer_counters {
 ///
 /// A view that lists other voters is a hand-over: it ends the term of the present voters. Once it is chosen, this
 /// process tells the next voters, and repeats there what still waits for an answer.
+///
+/// A ballot counts as refused as soon as a majority has answered with at least one refusal, since the other voters may
+/// have failed. If a slow disk has delayed a refusal, the proposer only reads for as long again. Otherwise three
+/// proposers could interrupt each other for ever.
 class proposer {
 public:
   /// Maximum number of waiting reads and compare-and-swaps. Further ones are dropped, as if they were lost.

@@ -10,9 +10,9 @@
 #include "artillery/replication/types.hpp"
 #include "replication/views/view_authority.hpp"
 
-// Messages between proposers and voters of the register (docs/internals/register.md, "Messages"): one datagram for the
-// question, and one for the answer. Either may be lost, duplicated or late. Each concerns one chain with one genesis,
-// and names both processes with their incarnations. It has a number, which the answer repeats.
+// Messages between proposers and voters of the register (docs/internals/register-and-log-formats.md): one datagram for
+// the question, and one for the answer. Either may be lost, duplicated or late. Each concerns one chain with one
+// genesis, and names both processes with their incarnations. It has a number, which the answer repeats.
 
 namespace artillery::replication {
 

@@ -56,7 +56,7 @@ struct voter_state {
 /// Whether two states differ at most in their promise, on which neither renewals nor reports depend.
 [[nodiscard]] bool have_same_vote(const voter_state& a, const voter_state& b) noexcept;
 
-// --- the voter's file: docs/internals/register.md has the bytes ---
+// --- the voter's file: docs/internals/register-and-log-formats.md has the bytes ---
 
 /// Newest format that this release reads and writes. Voters whose chain never changed its voters write format 1, which
 /// the first release reads, too.

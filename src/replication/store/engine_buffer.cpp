@@ -245,6 +245,8 @@ void engine_buffer::write(const batch& what) {
   const std::uint64_t life = life_;
   // A batch from before `clear` must not clear the engine: the log on disk may still need its objects.
   if (what.life == life) {
+    // Evidence (durable): `persistence` has released the objects, and the log has synced that. Or the log has them all
+    // (`fit_of_engine`).
     if (cleared_in_ != life) empty_engine();
     cleared_in_ = life;
     std::vector<object> changes;

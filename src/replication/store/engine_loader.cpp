@@ -40,6 +40,8 @@ void engine_loader::finish(const version& base) {
   engine_.sync();
 }
 
+/// Evidence (durable), for clearing the engine: the log has all its objects (`needs_load`). An engine without a
+/// position must begin with an object of this log, which shows an interrupted load.
 void engine_loader::write_batch(const version& newest) {
   if (!std::exchange(is_cleared_, true)) engine_.clear();
   std::vector<object> changes;

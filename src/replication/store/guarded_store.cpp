@@ -208,6 +208,7 @@ void guarded_store::clear() {
   if (!is_locked_ && !fault_of("clear", {}, [&] { store_.clear(); })) hides_store_ = false;
 }
 
+/// Evidence (consent): by its contract, a store that is no engine begins empty.
 void guarded_store::begin() {
   clear();
   if (hides_store_) throw store_failure{store_failure::kind::refused, "it cannot be cleared"};

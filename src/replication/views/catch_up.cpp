@@ -35,6 +35,7 @@ void catch_up::compare_with_chain(const welcome& of_tail, ledger& data, persiste
 }
 
 void catch_up::begin(const welcome& of_tail, ledger& data, persistence& durable, const replica_step& step) {
+  // Evidence (uncommitted): an incomplete checkpoint never counted as a copy.
   if (!data.is_whole()) forget_all(data, durable, step);
   offered_.emplace(of_tail.branches.value_or(std::vector<branch_point>{}));  // a tail of an older release sends none
   if (data.is_only_in_engine()) {  // the tail may send all records instead of a checkpoint
@@ -137,6 +138,7 @@ void catch_up::forget_all(ledger& data, persistence& durable, const replica_step
   durable.clear(step);
 }
 
+/// Evidence (durable): an engine without its log, or a checkpoint without its last records, is saved as `aside-…`.
 void catch_up::give_up_copy(ledger& data, persistence& durable, const replica_step& step) {
   if (data.is_whole() && !mutant(mutation::restart_erases_engine)) durable.set_aside(data, step);
   forget_all(data, durable, step);

@@ -15,6 +15,9 @@ namespace artillery::replication {
 
 /// When a node continues a chain alone in which no replica serves: by itself after a restart from its disk (R14), or at
 /// an operator's request when all replicas are gone.
+///
+/// A passive replica that cannot compare its log with all others waits for 3 to 4 times `failed_after`, plus twice
+/// `authority_timeout`. A replica that serves would have dropped it by then.
 class chain_restart {
 public:
   void begin_epoch();

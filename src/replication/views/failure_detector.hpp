@@ -22,6 +22,9 @@ struct detector_step : probe_step {
 
 /// Owns the evidence against the replicas, including this one, and decides which one to evict. See "Eviction" in
 /// docs/internals/replication.md.
+///
+/// A replica evicts itself when its engine has stalled for 10 s, or its state machine has been unfit for 5 s. It then
+/// stays out while the chain would evict it again. An engine is backlogged after 5 s with unwritten objects.
 class failure_detector {
 public:
   void begin_epoch(const replica_step& step);

@@ -8,6 +8,8 @@
 namespace artillery::replication {
 
 /// Decides at the tail whether a learner's disk is fast enough that writers may wait for it.
+/// That is any disk that the chain would accept: a recent sync took less than `freeze_max`, or three times the tail's.
+/// A chain that lacks copies accepts any disk.
 class learner_disk {
 public:
   /// Sets the longest sync that counts as fast.

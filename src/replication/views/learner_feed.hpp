@@ -99,6 +99,7 @@ struct learner_feed {
   }
   /// Whether a short freeze lets it catch up with the record `last`: it lacks little, or only very new records.
   [[nodiscard]] bool is_near(std::uint64_t last, duration freeze_max, time_point now) const noexcept {
+    // A learner fetches this much well within a freeze, during which nothing is committed.
     constexpr std::uint64_t few_records = 256;
     constexpr std::size_t few_bytes = std::size_t{1} << 20U;
     const bool lacks_little = position + few_records > last && in_flight <= few_bytes && !is_saturated;

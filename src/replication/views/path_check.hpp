@@ -14,6 +14,8 @@ namespace artillery::replication {
 
 /// Finds the replica of a chain of two whose network loses large packets. The tail sends a small and then a large ping
 /// to the head, and to witnesses on other hosts. Each pong has the size of its ping, so it tests both directions.
+/// A path is blocked if only the small pong arrives within a round. The evicted node stays out until its path works
+/// again, or several rounds give no evidence.
 class path_check {
 public:
   struct verdict {

@@ -10,6 +10,8 @@ namespace artillery::replication {
 
 /// For how long a learner must answer promptly before it is promoted, after it was dropped for being slow. The time
 /// grows with each drop, so that a machine that is slow by turns soon stays a learner.
+/// It begins at twice `readmit_min`, and grows fourfold up to half of `readmit_max`. A spare may take the place of a
+/// learner that stays slow.
 class probation {
 public:
   void begin(const node_id& who, const replica_config& config, time_point now);

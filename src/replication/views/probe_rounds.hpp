@@ -32,6 +32,9 @@ struct probe_step : replica_step {
 ///
 /// While all is well, a round is skipped if a commit has proved the same. An idle root skips every second round. Only
 /// probes that were sent count against a member, so detection may then take one round longer.
+///
+/// The limit for an answer is at least three times the longest recent one of the witness and of the own disk. It grows
+/// by the time that the waiting bytes take at 16 MiB/s, so a burst or a large value drops nobody.
 class probe_rounds {
 public:
   void begin_epoch(const replica_step& step);

@@ -7,6 +7,7 @@
 namespace artillery::replication {
 
 void write_throttle::update(const facts& seen, duration stall_after, time_point now) noexcept {
+  // Writers do not wait longer for a learner that has caught up, and is still not promoted.
   constexpr duration promoted_within = std::chrono::seconds{5};
   const auto earned_by = [](std::uint64_t position) { return position - position / 4; };
   watch_progress(seen, stall_after, now);
@@ -47,6 +48,7 @@ void write_throttle::watch_writers(const facts& seen, time_point now) noexcept {
   // Only the load that has put the learner behind counts, and not the quiet time before it.
   const bool was_level = !is_needed_ && before_.position >= before_.commit;
   if (was_level) floor_ = {};
+  // A shard keeps at least 100 records per second, since other shards may already throttle the same writers.
   constexpr duration shared_interval_max = std::chrono::milliseconds{10};
   if (seen.shares_writers) floor_.limit_interval(shared_interval_max);
   floor_.measure(seen.commit - before_.commit, was_level ? duration{0} : passed);
@@ -54,6 +56,7 @@ void write_throttle::watch_writers(const facts& seen, time_point now) noexcept {
 
 /// Slowing is futile for a learner that takes less than half of the remaining writes.
 void write_throttle::review(const facts& seen, time_point now) noexcept {
+  // Throttling that cannot help is suspended for this long.
   constexpr duration retry_after = std::chrono::seconds{30};
   if (limit_ && now < reviewed_.at + frame_time_max) return;
   if (limit_ && 2 * (seen.position - reviewed_.position) < seen.commit - reviewed_.commit)

@@ -14,6 +14,10 @@ namespace artillery::replication {
 /// Slows the writers for a learner that works, but would never catch up. The tail then acknowledges three records for
 /// every four that the learner confirms. A late acknowledgement is always safe. Nobody waits for a learner that stalls.
 /// The writers always keep their `rate_floor`, and are not slowed for a learner that stays far below it.
+///
+/// Throttling begins when the records for the learner exceed half of `backlog_bytes_max`, or when a learner with a
+/// complete checkpoint gains nothing in 5 s. During a checkpoint, it ends at a quarter of the limit. A sole replica has
+/// nobody to acknowledge to, and answers `busy` instead.
 class write_throttle {
 public:
   /// A record is held for at most twice this time, which is less than the default timeout of a write.

@@ -91,6 +91,7 @@ std::error_code voter_directory::write(std::span<const bytes> file) const {
   return net::replace_file_with_reserve(directory_.handle(), voter_file_name, file);
 }
 
+/// Evidence (durable): a copy of the former vote stays beside the new one.
 std::error_code voter_directory::exchange(const voter_state& former, const voter_state& next, std::string& kept) const {
   if (former.is_founded()) {
     ARTILLERY_FAIL_POINT("voter.keep_former", return {errno, std::system_category()});

@@ -36,6 +36,7 @@ std::vector<bytes> without_parts(bytes_view segment, const segment_header& heade
 
 }  // namespace
 
+/// Evidence (durable): the log that these parts repeat was just read.
 void remove_interrupted_copies(net::log_files& files, needed_segments& needed) {
   bool is_after_copy = false;  // all parts from here on belong to interrupted copies
   for (const needed_segments::segment& each : needed.behind_last_copy()) {

@@ -34,6 +34,8 @@ log_writer::log_writer(net::log_files& files, std::uint64_t chain, const node_id
 
 /// Writes the last group of an earlier process again, since it may have been in a cache only. The groups before it were
 /// synced. It must be on disk before another group follows, which would prove that it is.
+/// Evidence (uncommitted), for the bytes after it: their write was interrupted. A later valid group would show damage
+/// instead, and R14 finds a log that was cut short.
 log_writer::result log_writer::resume() {
   ARTILLERY_FAIL_POINT("log.resume");
   const std::array pieces{bytes_view{end_.last}};
@@ -85,6 +87,7 @@ std::vector<bytes_view> log_writer::seal(log_group& next) const {
 log_writer::result log_writer::append(log_group& next) {
   const auto pieces = seal(next);
   if (const auto error = files_.write(end_.size, pieces)) {
+    // Evidence (uncommitted): the write of this group has failed.
     if (!files_.cut(end_.size)) recycler_.forget_old_contents();  // the same group may be written there again
     is_proved_ = false;
     return {error, is_used_up(error)};
@@ -155,6 +158,8 @@ void log_writer::prove() {
 }
 
 /// An error is ignored: the file is tried again after the next start.
+/// Evidence (durable), also for recycled segments: a complete copy follows them in the synced log, and an engine was
+/// synced before. Or `persistence` has released the whole log.
 bool log_writer::remove_unneeded(std::uint64_t written) {
   // This much takes about as long as a sync. After a large group, more must go, or the disk would fill up.
   constexpr std::uint64_t freed_min = std::uint64_t{512} << 10U;
