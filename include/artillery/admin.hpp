@@ -13,7 +13,7 @@
 #include "artillery/node.hpp"
 
 /// Lets operators use the `artillery` command, Prometheus, health checks and the live page with an embedded node. Link
-/// `artillery::admin`. See docs/embedding/operate-an-embedded-node.md.
+/// `artillery::admin`. See docs/embedding/admin-server.md.
 namespace artillery::admin {
 
 class service;
@@ -22,6 +22,7 @@ class service;
 struct config {
   /// Path of the control socket, for `artillery --socket`; at most 107 bytes. Its directory must exist. Only the user
   /// of this process and root can connect. The server also creates `<socket>.lock`. Default: no socket.
+  /// The socket of a killed process is replaced.
   std::string socket{};
   /// Address for the live page, `/metrics`, `/healthz` and `/readyz`. They are read-only, and have no authentication.
   /// Port 0 selects a free port. Without `node_config::keys`, it must be a loopback address. Default: no HTTP.
@@ -41,10 +42,17 @@ struct config {
 /// Commands run on the node's executor. HTTP has one thread of its own. The program still receives all events and
 /// queries of its node. The server writes its log messages to `node_config::log`.
 ///
+/// A client that does not read delays only its own request. `artillery watch` and `monitor` then drop their oldest
+/// lines. Changes by `artillery tags` last until the node restarts, or the program calls `set_tags`. `artillery event`
+/// reaches only the other members. `artillery bench` fails if the placement table is in etcd. In a sharded cluster, the
+/// live page links to each member whose tag `http` is `to_string(http_endpoint())`.
+///
 /// Thread safety: all member functions may be called from any thread until the destructor begins.
 /// Lifetime: the server and the node may be moved or destroyed in any order, also during a request. Destroy both before
 /// their execution context. Both destructors wait for a handler of the server that runs on another thread, so do not
 /// hold a mutex there that your log sink or store takes. A moved-from server can only be destroyed or assigned to.
+/// Do not destroy an `io_context` that runs their handlers before every call of its `run` has returned. A command whose
+/// request is interrupted exits with code 3, or 5 if a write may have been applied. Its lock expires after its TTL.
 class server {
 public:
   /// The name by which Asio finds the type of `get_executor`.

@@ -76,8 +76,13 @@ struct replica_options {
   /// The executors must keep running while the replica does, also when they have no work. Writes, and reads that need
   /// more than this replica's memory, are passed on to the replica's executor. If the list is empty (default), that
   /// executor does everything.
+  /// Use this if remote reads are the bottleneck, as with an engine that reads from disk. A request that is passed on
+  /// costs two thread switches, so leave the list empty if most requests are writes. An `io_context` needs a work
+  /// guard: the clients of a stopped executor get no responses for a few seconds, until they reconnect. Destroy the
+  /// replica before you join a thread pool, since its connections count as outstanding work.
   std::vector<asio::any_io_executor> clients_on = {};
-  /// See `node_config::snapshot_directory`.
+  /// See `node_config::snapshot_directory`. If it is missing or not writable, `replicated_log::async_run` fails with
+  /// `errc::invalid_configuration`. A change applies to the next snapshot.
   std::string snapshot_directory = {};
 };
 
@@ -116,6 +121,7 @@ public:
   /// @{
   /// Creates a replica, which starts nothing before `async_run`. Without `objects`, it uses its own `memory_store`.
   /// Without `decides`, it gets its view from `async_adopt`.
+  /// Writes to its own store are faster than to a `memory_store` that you pass.
   replica(asio::any_io_executor executor, replica_config config, replica_options options = {});
   replica(asio::any_io_executor executor, replica_config config, replica_options options, authority& decides);
   replica(asio::any_io_executor executor, replica_config config, replica_options options, store& objects);

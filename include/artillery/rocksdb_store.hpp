@@ -32,7 +32,8 @@ struct rocksdb_options {
 /// RocksDB writes no log of its own here, since the replica has one.
 ///
 /// If the database is damaged, the replica moves its files to a folder `damaged-<number>` in `path`, and gets a new
-/// copy.
+/// copy. A truncated `MANIFEST` counts as damage only if the replica's log lacks the missing writes. No table is
+/// deleted in that case.
 class rocksdb_store final : public replication::engine_store {
 public:
   /// Opens the database. Throws `std::system_error`: with `errc::directory_in_use` if another process or object uses

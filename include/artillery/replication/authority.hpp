@@ -101,6 +101,8 @@ protected:
 /// An authority whose view never changes, with endless leases and without failover. While a replica is down, writes
 /// wait. Use `static_authority` for tests, comparisons, and chains of one replica. Whenever all replicas start with
 /// empty stores, the view needs an epoch that the chain has never used: see `replica::async_adopt`.
+/// Fixed replicas cannot detect that one of them has lost its data. While one is down, the others still serve reads of
+/// keys without a write in flight. Writes fail with `busy` once `replica_config::window_bytes_max` is reached.
 class static_authority final : public authority {
 public:
   /// The view `only` must have an epoch of at least 1, at least one replica, a different node id for each replica, and

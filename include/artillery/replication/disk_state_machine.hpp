@@ -16,7 +16,7 @@
 #include "artillery/replication/state_machine.hpp"
 
 /// @file
-/// The interface for a database on disk. docs/embedding/database.md is its guide.
+/// The interface for a database on disk. docs/embedding/state-machine.md is its guide.
 
 namespace artillery::replication {
 
@@ -89,6 +89,8 @@ protected:
 ///
 /// Exceptions: after `open`, `apply`, `sync` or `digest` has thrown, the log calls `close` and `open` until that
 /// succeeds, and continues after the stored marker. `save` and `load` are retried.
+/// The pauses grow from 1 s to 8 s. After 30 s, the log also fetches a snapshot. That replaces a database which does
+/// not open only if it owns its directory, and has opened since the start.
 ///
 /// Lifetime: the log opens the database. Close it in your destructor, which must run after that of the log.
 class disk_state_machine {
@@ -149,6 +151,7 @@ protected:
   disk_state_machine();
   /// For an engine that owns a directory. The library creates it, and **replaces it with all its content** when it
   /// loads a snapshot. So it must hold nothing else, and must not be a mount point. Its parent must be writable.
+  /// During a load, it has siblings named `<name>.artillery-*`, which the library removes.
   explicit disk_state_machine(const std::filesystem::path& directory);
 
 private:
@@ -159,6 +162,13 @@ private:
 
 /// Returns the marker of a database that a `state_machine` has written, from its `last_applied` and its
 /// `stored_history_id`. Return it from `open` until `apply` has stored a marker.
+///
+/// To port such a class, also delete its old index in the write that stores the first marker. If its snapshots and
+/// backups were streams, handle them with `load_context::read_to_file`.
+///
+/// The old version of your program cannot read the marker, so start a node that you roll back with an empty database.
+/// If that version expects a stream, it cannot load a new snapshot either. Until all nodes are upgraded, add or empty
+/// none, and let no restarting node miss more than `log_config::kept_bytes`.
 [[nodiscard]] std::string make_marker(std::uint64_t last_applied, std::string_view history_id = {});
 
 }  // namespace artillery::replication

@@ -50,7 +50,8 @@ struct engine_space {
 ///
 /// Damage: if stored data is corrupt or unreadable, throw `std::system_error` with `errc::damaged_data`. In a chain
 /// whose view can change, the replica does not end then. It leaves the chain, and gets a new copy from an intact
-/// replica.
+/// replica. After damage at the start, it fills a new engine from its own log if that has all objects. A damaged
+/// replica sends no copy to a new one.
 class engine {
 public:
   virtual ~engine() = default;
@@ -90,7 +91,8 @@ public:
   /// The same batch may come again, after a crash or after `sync` has failed. `changes` may be empty.
   /// While a replica receives all data anew, `newest` is none. Such batches are parts of a bulk load.
   virtual void write(std::span<const object> changes, const version& newest) = 0;
-  /// Makes all batches durable. Called rarely, before the replica deletes an old part of its log.
+  /// Makes all batches durable. Called before the replica deletes an old part of its log: after about every 64 MiB
+  /// of log, and more often when disk space is low.
   virtual void sync() = 0;
   /// Moves damaged files out of use, and continues as an empty engine. It must keep the files: they may be the last
   /// copy. Called after `errc::damaged_data`. The default returns false, for "not supported". A running replica then
@@ -105,6 +107,8 @@ public:
 
   /// Returns the space that the engine uses and needs, so that the replica refuses writes before the disk is full.
   /// Belongs to the first group, and must not wait for the disk. The default returns nothing.
+  /// The replica also enforces `store_bytes_max` with it. A write counts only once it reaches the engine, so a burst
+  /// can exceed that limit by the writes in flight plus `replica_config::backlog_bytes_max`.
   [[nodiscard]] virtual std::optional<engine_space> report_space() const noexcept { return std::nullopt; }
   /// Frees the space of erased and overwritten objects, preferably in the background. Belongs to the second group.
   /// Called after `sync` if space is short, and `report_space` shows enough garbage.

@@ -28,6 +28,7 @@ struct log_config {
   std::size_t memory_bytes = std::size_t{8} << 20U;
   /// Size in bytes of the applied entries that stay on disk. A node that has missed less returns without a snapshot.
   /// A machine in memory writes a snapshot after as many bytes, or after the size of its last one if that is more.
+  /// A node keeps less while its disk is short of space, and up to 16 times as much for a node that catches up.
   std::uint64_t kept_bytes = std::uint64_t{64} << 20U;
   /// A machine counts as stalled while one call of `apply` has lasted this long. Writers then no longer wait for it,
   /// and its node keeps the entries on disk.
@@ -95,7 +96,7 @@ struct log_status {
   std::uint64_t first = 1;                           ///< oldest entry that this node keeps
   std::uint64_t committed = 0;                       ///< newest entry that it knows of
   std::uint64_t applied = 0;                         ///< newest entry that its machine has applied
-  std::uint64_t disk_bytes = 0;                      ///< of its entries and its snapshot
+  std::uint64_t disk_bytes = 0;                      ///< of its entries and its snapshot, without hard links
   std::uint64_t snapshots_written = 0;               ///< successful calls of `state_machine::write_snapshot`
   std::uint64_t snapshots_loaded = 0;                ///< successful calls of `state_machine::load_snapshot`
   std::uint64_t snapshot_bytes_left = 0;             ///< of the snapshot that it receives

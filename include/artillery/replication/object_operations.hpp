@@ -76,7 +76,7 @@ void start_get_stream(access chain, bytes key, const read_options& options, comp
 
 /// The calls for writes, transactions, scans, watches, sessions, locks, commands and large values. `artillery::node`,
 /// `client`, `chains::client` and `object_handle` all have them. Code that works with any of these takes an
-/// `object_operations&`. docs/reference/data-model.md explains the calls. `call_options` convert to their options.
+/// `object_operations&`. docs/embedding/key-value.md explains the calls. `call_options` convert to their options.
 ///
 /// Timeouts, errors and cancellation are those of the reads and writes of the class that has these calls. The comments
 /// name further errors. After these, nothing has changed. All calls fail with `errc::unsupported_version` if they
@@ -367,6 +367,11 @@ public:
   /// Acquires a lock with a session of its own: waits until the object `key` is absent, and writes it with `value`.
   /// Callers get the lock in the order of their arrival. The call retries through failovers. If an outage ends its
   /// session, it opens a new one, and waits at the end of the queue. With many chains, it uses the chain of `key`.
+  /// A waiter that does not take the free lock, as after a crash, is skipped after about 3 s. A transaction, or a
+  /// caller at the end of its `wait`, takes a free lock ahead of the queue. If `history_bytes_max` is 0, a handover
+  /// takes up to a second.
+  /// A put on `key` changes its version, so the holder loses the lock. It also replaces the lifetime, unless you pass
+  /// `lifetime::unchanged()`.
   /// Completes: with the lock. If another session still holds it after `lock_options::wait`, the result converts to
   /// false, and there is no error. A call that does not acquire the lock closes its session.
   /// Signature: void(std::error_code, held_lock).
@@ -388,8 +393,10 @@ public:
   /// Takes a lock for an existing session, which may hold several. Otherwise prefer `async_acquire_lock`.
   /// Waits until the object `key` is absent, and then writes it with `value` for the session. The session holds the
   /// lock until it ends, or the object is erased. If it already holds the lock, the call completes at once. Waiting
-  /// callers get the lock in the order of their arrival (docs/reference/data-model.md has the exceptions). The call
-  /// waits without a time limit, also through failovers.
+  /// callers get the lock in the order of their arrival, as with `async_acquire_lock`.
+  /// The call waits without a time limit, also through failovers. While the chain cannot be reached, it waits even if
+  /// the session is no longer open: cancel it when `client_session::async_wait_ended` completes.
+  /// To release one lock of the session, erase its object with its version as a condition.
   /// Completes: with the object's version, which is a fencing token: each later holder gets a higher one.
   /// Signature: void(std::error_code, version).
   /// Errors: `errc::session_ended`, `errc::invalid_argument` (the key), `errc::too_large`, `errc::store_full`.

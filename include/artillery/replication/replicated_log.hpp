@@ -134,6 +134,7 @@ public:
   /// replica becomes the leader, and it never deposes a healthy one. From the first term on, every entry needs a term.
   /// Completes: when this node's state machine has all entries of earlier terms; at once if this node leads already.
   /// Signature: void(std::error_code, std::uint64_t), with the term. Terms rise, but are not consecutive.
+  /// A term belongs to this object. It uses no index, and also works without a state machine or on a single node.
   /// Errors: `errc::unsupported_version` (before the first term only), `errc::would_overflow`, `errc::not_running`,
   /// `errc::invalid_configuration` (the node is a follower).
   /// Cancellation: all types. It withdraws the candidacy, and ends a term that no call has returned yet.
@@ -151,6 +152,7 @@ public:
   }
   /// Ends `term` after its open entries; later ones are refused. `successor` leads next if it is a candidate and a
   /// complete replica. Otherwise any candidate does, and this node only if there is no other.
+  /// A successor that lags has 250 ms to catch up.
   /// Completes: when those entries have their results. It does not wait for the next leader.
   /// Signature: void(std::error_code).
   /// Errors: `errc::not_leader` (this node does not hold `term`), `errc::would_overflow`, `errc::not_running`.
@@ -185,6 +187,7 @@ public:
 
   /// Waits until this node's state machine has applied the entry with this index; without one, until `async_read` has
   /// it. Pass a `submit_result::index` of any node to read that write here. Unlike a barrier, it sends no message.
+  /// An index identifies an entry only until the chain is forced or restored.
   /// Signature: void(std::error_code, std::uint64_t), with the index of the newest applied entry.
   /// Errors: those of `async_barrier`. `errc::timed_out` also if the log does not grow to this index in time.
   /// Cancellation: all types.

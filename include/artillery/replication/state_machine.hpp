@@ -39,6 +39,8 @@ public:
   /// files and subfolders before `write_snapshot` returns, as `rocksdb::Checkpoint` does. Hard links avoid a copy. The
   /// files must never change afterwards. The log syncs them, and later deletes the folder. Symbolic links and special
   /// files fail the snapshot. Each call returns the same path. You may also call `write`.
+  /// The limits are 200,000 files and subfolders, 1,024 bytes for a relative path, and 16 MiB for the list of files.
+  /// Only names and contents are transferred: the received files are private to the user of the node.
   [[nodiscard]] virtual std::string folder();
 
 protected:
@@ -63,6 +65,7 @@ public:
   /// Returns the path of the folder with the snapshot's verified files; empty if it has none. It is valid until
   /// `load_snapshot` returns. Make hard links to files that never change, and copy the others. Do not move, change or
   /// add files there: after a crash, the same snapshot is loaded again.
+  /// Copy a file if the link fails: a restored backup may be on another mount than your data.
   [[nodiscard]] virtual std::string folder() { return {}; }
 
 protected:
@@ -93,6 +96,11 @@ protected:
 /// The application's state, of which each node has a copy. A `replicated_log` applies the same entries to all copies,
 /// in the same order. Test your class with `check_state_machine`. A state in memory needs only the four abstract
 /// functions. For one on disk, prefer `disk_state_machine`, which does what the optional functions below are for.
+///
+/// If `sync` returns true, safety depends on `stored_history_id`, `store_history_id`, `has_unreplicated_data` and
+/// `recover_after_exception`. Without the first three, the log may serve a database of another history, or replace one
+/// that was never replicated. Even with all four, never put another database under a node that belongs to a log. A
+/// snapshot replaces it if a load was unfinished, or if the state machine throws and does not recover.
 ///
 /// Threads: the log calls one function at a time, on threads of its own. The functions may block. Your own reads of the
 /// state run at the same time, so protect it, for example with a mutex.

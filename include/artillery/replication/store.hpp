@@ -52,6 +52,7 @@ class engine_buffer;
 ///
 /// Versions: an object has at most one committed version, and any number of newer, uncommitted ("dirty") versions. The
 /// versions of an object are applied in ascending order of `seq`.
+/// If the copy for a new replica fails and starts again, its store may receive the same version twice.
 ///
 /// Reserved objects: if the application uses lifetimes, sessions or large values, the store also receives objects whose
 /// keys begin with `reserved_prefix`. Keep them like all others.
@@ -66,6 +67,7 @@ class engine_buffer;
 /// - If the writes kept in memory exceed `replica_config::backlog_bytes_max`, the replica accepts no more writes until
 ///   the store has accepted some. After `replica_config::failed_after`, the chain drops the replica, unless it is the
 ///   only one. The replica then clears its store and asks to join again.
+/// - The chain also drops the replica if the writes of eight different keys fail in a row.
 /// - A read fails with `errc::store_failed`, or another replica answers the read. `replica::try_read` returns
 ///   `inconclusive`.
 /// An object that the store can never accept therefore costs memory at every replica. Reject such objects in `admits`.

@@ -24,6 +24,13 @@ enum class session_id : std::uint64_t {
 inline constexpr std::size_t expiring_key_size_max = 1000;
 
 /// Says when the chain erases an object by itself. By default, it never does.
+///
+/// An object with a lifetime has an entry in an index in each replica's memory, and counts twice in the metric
+/// `replication.objects`. The default store normally keeps a deadline with the object. In these cases, the lifetime is
+/// a second, reserved object, which about doubles the cost of a write:
+/// - The object ends with a session, or has a large value.
+/// - This replica, or an earlier one in the chain, has an engine or a custom store.
+/// - One of these replicas has loaded the object from disk, or received it while joining.
 class lifetime {
 public:
   /// The rules by which an object ends.
@@ -63,6 +70,11 @@ private:
 /// The head erases the object when `time` has passed since the write: never earlier, and at most a second later while
 /// the chain accepts writes. The object can be read until then. `time` must be above 0, and at most
 /// `lifetime::time_max`.
+///
+/// The time runs on the head's monotonic clock, so setting the wall clock has no effect. Expiry usually takes 4 ms. A
+/// change of the head delays it by up to 0.2 s. If 100,000 objects expire at once, expect a fraction of a second,
+/// during which other writes are slower. The head logs its clock once per second, and a restart of all replicas resumes
+/// from there. Objects therefore never expire in a chain that restarts every second.
 [[nodiscard]] constexpr lifetime expires_after(duration time) noexcept {
   return {lifetime::kind::expires, time, session_id::none};
 }
@@ -145,8 +157,11 @@ public:
   transaction& erase(bytes key) { return with({operation::kind::erase, std::move(key)}); }
   /// Adds to a counter, whose value is a signed 64-bit number in decimal digits. An absent object counts as 0. The
   /// object keeps its lifetime. Number: the sum. Errors: `errc::not_a_number`, `errc::number_overflow`.
+  /// The digits have no `+` and no leading zeroes.
   transaction& add(bytes key, std::int64_t amount) { return with({operation::kind::add, std::move(key), {}, amount}); }
   /// Appends to a value. An absent object counts as empty. The object keeps its lifetime. Number: the new size.
+  /// Only the added bytes are replicated and logged. Watches, joining replicas and the log of a replica with an engine
+  /// still get the whole value.
   transaction& append(bytes key, bytes value) {
     return with({operation::kind::append, std::move(key), std::move(value)});
   }

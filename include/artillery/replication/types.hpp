@@ -103,11 +103,13 @@ inline constexpr consistency strong{};
 /// version only for a compare-and-swap.
 inline constexpr consistency eventual = consistency::eventual();
 /// Reads a committed value that was the newest one at some moment within the last `staleness`.
+/// A replica answers locally if its lease was valid within that time, less a margin for clock drift. An uncommitted
+/// write of the object must also have arrived within that time.
 [[nodiscard]] constexpr consistency bounded(duration staleness) noexcept {
   return consistency::bounded_time(staleness);
 }
 /// Reads a committed value that lacks at most `records` writes of the object. Only writes that the replica has received
-/// are counted.
+/// are counted. A replica needs a lease to answer locally.
 [[nodiscard]] constexpr consistency bounded(std::uint32_t records) noexcept {
   return consistency::bounded_records(records);
 }
@@ -254,6 +256,7 @@ struct replica_config {
   std::size_t window_bytes_max = std::size_t{16} << 20U;
   /// Number of write results that are remembered for each session, so that repeated writes are recognised. This number
   /// also limits how many writes a client can have in flight.
+  /// Keep it equal at all replicas, or a batch of puts may time out after a lost response.
   std::size_t results_per_session_max = 1024;
   /// Maximum number of client sessions. If the limit is reached, a new session ends the session that has been idle
   /// longest.
@@ -268,6 +271,7 @@ struct replica_config {
   std::size_t answer_bytes_max = std::size_t{8} << 20U;
   /// Maximum number of client connections. Further clients are rejected, so that connections remain available for the
   /// chain's replicas.
+  /// A replica stops reading the requests of a client while 1 MiB of responses is queued for it.
   std::size_t clients_max = 900;
   /// Maximum size in bytes of the writes that are in flight to the successor. At least one write is always sent. The
   /// send queue of a stream must be larger than this limit.
@@ -295,10 +299,11 @@ struct replica_config {
   /// neighbour.
   duration failed_after = std::chrono::seconds{1};
   /// Desired number of replicas and learners. While there are fewer, nodes that ask to join are synchronised and then
-  /// promoted.
+  /// promoted. If the replicas have different values, that of the tail applies.
   std::size_t replicas_wanted = 3;
   /// Minimum number of replicas for accepting writes. With fewer replicas, the head rejects new writes with `busy`.
   /// Each acknowledged write therefore has at least this many copies.
+  /// The head's value applies. For writes in flight when the chain shrinks, the lower value of head and tail applies.
   std::size_t replicas_min = 1;
   /// @{
   /// Time for which a node that failed more than once is not admitted again. The time doubles from `readmit_min` to
@@ -325,6 +330,7 @@ struct replica_config {
   /// Maximum number of bytes of all keys and values in the replica's own `memory_store` (0: no limit). A write that
   /// needs more fails with `errc::store_full`. Objects can still be made smaller, and erased. Set the same limit at all
   /// replicas. It also applies to an engine that implements `report_space`, as `rocksdb_store` does.
+  /// Lifetimes do not count. An overwritten large value counts for another 30 s.
   std::size_t store_bytes_max = 0;
 
   /// Maximum size in bytes of the newest changes that the replica keeps for watches (default: 16 MiB). A watch that
@@ -332,6 +338,8 @@ struct replica_config {
   /// before it is written. With 0, it spares these reads, and all watches fail. The newest 16 KiB are always kept.
   std::size_t history_bytes_max = std::size_t{16} << 20U;
   /// Maximum number of watches that wait at this replica. A new one then fails with `errc::too_many_watches`.
+  /// A client's cancelled watch counts for up to 30 s. A watch that has already waited or delivered changes is refused
+  /// only at twice the limit.
   std::size_t watches_max = 65'536;
   /// Maximum size in bytes of a value that is written as a stream (default: 1 GiB). The limit of the head applies.
   std::uint64_t large_value_size_max = std::uint64_t{1} << 30U;

@@ -18,6 +18,10 @@ using changes_signature = void(std::error_code, change_batch);
 /// after a reconnect or a failover. It queues nothing: the replicas keep the newest changes
 /// (`replica_config::history_bytes_max`), and `async_next` fetches them.
 ///
+/// A replica keeps these changes in memory, from the time when it joins. A watch can fall behind by that size, or by 64
+/// view changes. A waiting watch never falls behind, however many other keys change. A partitioned replica refuses
+/// watches, and the client then uses another one.
+///
 /// Thread safety: as for a socket. The destructor cancels a waiting call.
 class watch {
 public:
