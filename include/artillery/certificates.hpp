@@ -14,8 +14,13 @@ struct certificate_files {
   ///   - `replica`: may do everything
   ///   - `member`: may take part in membership, and use a chain as a client. Its node runs as with `expect` 0
   ///   - `client`: may read and write
-  ///   - `observer`: may read
+  ///   - `observer`: may read. Its writes fail with `errc::invalid_argument`
   /// The node id has 32 hexadecimal digits, and can be left out. Then the certificate is valid for any node.
+  /// A `node`, `cluster` or `quorum_authority` whose role does not allow it to run fails with
+  /// `errc::invalid_configuration`.
+  ///
+  /// If the certificate has an extended key usage, a node needs `serverAuth` and `clientAuth`, and a client needs
+  /// `clientAuth`. RSA keys must have at least 2048 bits. SHA-1 signatures are rejected.
   std::string certificate;
   /// Private key of that certificate. Only its owner may read the file.
   std::string private_key;

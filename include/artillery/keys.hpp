@@ -25,7 +25,7 @@ public:
 
 /// One of the keys of a cluster, as `cluster_keys::list` returns it.
 struct key_status {
-  /// Computed from the key, so it is the same at all nodes. Never 0.
+  /// Computed from the key, so it is the same at all nodes. Never 0. Logs and commands show only ids, never keys.
   std::uint8_t id = 0;
   /// Whether this node protects its own messages with the key. It accepts messages under all of its keys.
   bool is_used = false;
@@ -34,7 +34,8 @@ struct key_status {
 /// Returns the id of a key as two hexadecimal digits: "3f".
 [[nodiscard]] std::string key_id_text(std::uint8_t id);
 
-/// A decision that all nodes use this key. The nodes follow the greatest one that they know.
+/// A decision that all nodes use this key. The nodes follow the greatest one that they know. So a member that returns
+/// with both keys changes to the new one automatically.
 struct key_choice {
   std::uint32_t number = 0;  ///< greater than that of the decision before; 0: nobody has decided yet
   std::uint8_t id = 0;       ///< of the key

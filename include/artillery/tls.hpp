@@ -9,8 +9,10 @@
 /// Makes and reads the keys for `node_config::keys`, and for the same option of each module. docs/operating/security.md
 /// says what they protect. The component `artillery::tls` needs OpenSSL 3.
 ///
-/// A key file has one key a line, at most `cluster_keys::keys_max`. The first is in use. A key is 32 random bytes in
-/// base64 or hex. Text after `#` is a comment.
+/// A key file has one key per line, and at most `cluster_keys::keys_max`. The first is in use, and a number after it is
+/// `key_choice::number`. A key is 32 random bytes in base64 or hex, such as the output of `openssl rand -base64 32`.
+/// A key whose bytes are all 0 is refused. Text after `#` is a comment. CRLF line endings and a byte order mark are
+/// accepted.
 ///
 /// All functions throw `key_error` if a file or a key cannot be used.
 namespace artillery::tls {
@@ -27,7 +29,8 @@ void write_key_file(const std::string& path, std::string_view contents);
 /// Returns the keys in `contents`, which are the contents of a key file. Later changes are kept only in memory.
 [[nodiscard]] std::shared_ptr<cluster_keys> make_keys(std::string_view contents);
 
-/// Returns the keys in a key file. Later changes, such as `cluster_keys::install`, are also written to the file.
+/// Returns the keys in a key file. Later changes, such as `cluster_keys::install`, are also written to the file,
+/// which drops its comments. Processes on one host can share a file: each preserves the others' changes.
 [[nodiscard]] std::shared_ptr<cluster_keys> read_keys(const std::string& path);
 
 }  // namespace artillery::tls

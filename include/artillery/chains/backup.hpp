@@ -14,8 +14,8 @@
 #include "artillery/replication/backup.hpp"
 
 /// @file
-/// Backups of many chains: one file for each chain. Together they hold every write that was acknowledged before the
-/// first one began, but they do not show one moment. docs/operating/many-chains.md has the steps.
+/// Backups of a sharded cluster: one file per chain. Together they hold every write that was acknowledged before the
+/// first one began, but they do not show one moment. docs/operating/backup.md has the steps.
 
 namespace artillery::chains {
 
@@ -27,6 +27,7 @@ using backup_supplier = std::function<void(std::function<void(std::error_code, b
 struct restore_options {
   bool is_dry_run = false;  ///< makes all checks and reads the whole backup, but changes nothing
   /// Accepts a backup of another cluster, or from before this cluster was restored or its table was rebuilt.
+  /// A backup with later versions than the chain is always refused.
   bool allows_other_cluster = false;
   /// Accepts the backup although a running node has, or may have, later writes of the chain. That node sets them aside.
   bool allows_older_copy = false;
@@ -38,7 +39,7 @@ struct restore_options {
 struct restore_result {
   std::string explanation{};        ///< what is wrong and what to do; empty if there is no error
   replication::backup_info info{};  ///< of the backup, as far as it was read
-  std::string former_folder{};      ///< has what this node held of the chain before; empty if it had no folder
+  std::string former_folder{};      ///< has what this node held of the chain before; empty if it had no directory
 };
 
 namespace call_detail {
@@ -54,7 +55,8 @@ void start_backup_file(const chains_at& at, std::size_t chain, std::string path,
 }  // namespace call_detail
 
 /// Passes a backup of the chain with this index to `to`. A node without a replica of it fetches the
-/// backup from another node, which must run 0.4 or later. Call it for each chain to back up the whole cluster.
+/// backup from another node, which must run 0.4 or later. With certificates, that needs the role `replica`.
+/// Call the function for each chain to back up the whole cluster.
 /// Signature, errors and cancellation: as for `replication::async_back_up`.
 template <class Token>
 auto async_back_up(const node& at, std::size_t chain, replication::backup_sink to, Token&& token) {
@@ -71,6 +73,7 @@ auto async_back_up(const node& at, std::size_t chain, std::string path, Token&& 
 /// Continues a chain that has lost all its replicas with the backup at `path`, while the other chains serve. All later
 /// writes to that chain are lost. New versions are above all that it has assigned. The node must host replicas on a
 /// disk. It becomes the chain's first replica, as after `async_restart`, and the other nodes copy from it.
+/// Its disk needs room for twice the backup. If the node crashes during the call, repeat it.
 /// Signature: void(std::error_code, restore_result).
 /// Errors that change nothing: `errc::chain_in_use` (a replica serves); `errc::invalid_argument` (the backup is of
 /// another chain); `errc::wrong_cluster` and `errc::stale_epoch` (see `restore_options`); `errc::disk_full`;
@@ -94,7 +97,8 @@ struct stored_chains {
   std::map<std::size_t, std::string> folders{};  ///< of the replicas, by the index of their chain
 };
 
-/// Lists the replicas in the directory of a node. Pass each folder to `back_up_directory`. The call blocks.
+/// Lists the replicas in the directory of a node. Pass each of their directories to `back_up_directory`. The call
+/// blocks.
 [[nodiscard]] stored_chains find_stored_chains(const std::string& directory);
 
 /// Which chains of the new cluster one node begins.
@@ -123,8 +127,9 @@ struct backup_set {
 [[nodiscard]] backup_set check_backups(const std::vector<std::string>& files,
                                        const replication::backup_progress& on_progress = {});
 
-/// Prepares the directory of a node that founds a new cluster with these backups. The backup of a single chain is such
-/// a set, too. Start the nodes that were restored first, and then the others with empty directories. The call blocks.
+/// Prepares the directory of a node that bootstraps a new cluster with these backups. The backup of a single chain is
+/// such a set, too. Start the nodes that were restored first, and then the others with empty directories. If the
+/// cluster bootstraps without a restored node, that node halts its chains and keeps its data. The call blocks.
 /// If there is an error, nothing in the directory has changed.
 /// Errors: those of `check_backups` and of `artillery::restore_backup`; `errc::invalid_argument` (`how` is invalid, or
 /// the backup has a replicated log).

@@ -13,7 +13,7 @@
 #include "artillery/replication/state_machine.hpp"
 
 /// @file
-/// Backups of a directory, and new chains that begin with a backup. docs/reference/backups.md explains them.
+/// Backups of a directory, and new chains that begin with a backup. docs/operating/backup.md explains them.
 
 namespace artillery {
 
@@ -38,20 +38,20 @@ struct directory_backup {
   /// Newest record that the log shows to be committed. The later ones, up to `info.last`, are in the backup, too. They
   /// may never have been acknowledged.
   replication::version committed;
-  std::string log;  ///< the folder whose log was read
+  std::string log;  ///< the directory whose log was read
 };
 
-/// Opens the storage engine that belongs to the log in the folder `log`, without changing it: see
-/// `open_rocksdb_to_read`. Returns null if there is none. It may throw `std::exception`. With many chains, the engine
+/// Opens the storage engine that belongs to the log in the directory `log`, without changing it: see
+/// `open_rocksdb_to_read`. Returns null if there is none. It may throw `std::exception`. With sharding, the engine
 /// is in `log + "/engine"`.
 using engine_opener = std::function<std::shared_ptr<const replication::engine>(const std::string& log)>;
 
 /// Writes a backup of the data in `directory` to the `replication::backup_file` at `path`, without a running cluster.
-/// `directory` is that of a node or of a replica that does not run, or a folder `aside-…` that an alarm names
+/// `directory` is that of a node or of a replica that does not run, or a directory `aside-…` that an alarm names
 /// (`replication::replica_status::alarms`). It may be read-only, and nothing in it changes. No node can start in it
-/// meanwhile. The call blocks, and needs as much memory as a replica with this data. `on_progress` is also called
-/// while the file is written. An exception from it cancels the backup, and removes the incomplete file.
-/// `open_engine` is called only if the log lacks the objects. For many chains, see `chains::find_stored_chains`.
+/// meanwhile. The call blocks, and needs memory for the replica's log, or without an engine for all data. `on_progress`
+/// is also called while the file is written. An exception from it cancels the backup, and removes the incomplete file.
+/// `open_engine` is called only if the log lacks the data. For sharding, see `chains::find_stored_chains`.
 /// Errors: `errc::directory_in_use`; `std::errc::no_such_file_or_directory` (there is no log, or it has no complete
 /// data); `errc::damaged_data`; `errc::newer_format`; `errc::foreign_data` (the engine is missing or belongs to another
 /// log, or the files are of different logs); `errc::store_failed` (the engine cannot be read);
@@ -62,8 +62,9 @@ using engine_opener = std::function<std::shared_ptr<const replication::engine>(c
                                                  const replication::backup_progress& on_progress = {},
                                                  const engine_opener& open_engine = {});
 /// Overload for a node whose state machine keeps its data on disk. Open `machine` with that node's data, and run no log
-/// with it. It may have to write a snapshot, which temporarily takes space beside `path`.
+/// with it. It may have to write a snapshot, so the call temporarily needs twice the backup's size beside `path`.
 /// Another error: `errc::foreign_data` if the index or the history id of `machine` does not fit the log in `directory`.
+/// The call recognises a foreign database only by its marker or history id.
 [[nodiscard]] directory_backup back_up_directory(const std::string& directory, const std::string& path,
                                                  replication::state_machine& machine,
                                                  const replication::backup_progress& on_progress = {},
@@ -80,11 +81,24 @@ using engine_opener = std::function<std::shared_ptr<const replication::engine>(c
                                                  const replication::backup_progress& on_progress = {},
                                                  const engine_opener& open_engine = {});
 
-/// Prepares the directory of a node that will found a new chain with the data of a backup. The call blocks. Then start
-/// the node with `node_config::directory` set to `directory`, and the other nodes of the new chain with empty
+/// Prepares the directory of a node that will bootstrap a new chain with the data of a backup. The call blocks. Then
+/// start the node with `node_config::directory` set to `directory`, and the other nodes of the new chain with empty
 /// directories: they copy the data. Restore the backup at one node only, and use a cluster name that no running chain
 /// has.
 /// The directory is created if necessary. If there is an error, nothing in it has changed.
+///
+/// The call writes a log, with memory that does not depend on the amount of data (`./dev bench backup_memory` measures
+/// it). At its first start, the node loads its engine from that log, and then compacts the log. That needs disk space
+/// of twice the backup's size. An interrupted load starts over at the next start.
+///
+/// Keys keep their versions, and new writes get higher ones. TTLs resume with their remaining time, and sessions are
+/// restored. A retry of a write that is in the backup gets the original result. Session tokens from before the end of
+/// the backup stay valid. A read with a later token fails with `errc::token_void`, waits for as many new writes, or
+/// ignores the token.
+///
+/// The backup's snapshot never replaces the data of a state machine: the log's `async_run` fails with
+/// `errc::foreign_data`. To allow that for a plain `state_machine`, remove the file `machine/restored`.
+///
 /// Errors: those of `replication::check_backup`; `errc::directory_in_use` (`directory` already holds data of a node, or
 /// another process restores there); `errc::invalid_argument` (the data was restored or forced more than 500 times); or
 /// a system error.

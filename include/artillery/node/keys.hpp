@@ -32,7 +32,7 @@ struct member_keys {
 /// Whether `node::use_key` and `node::retire_key` may cut off members.
 enum class key_change : std::uint8_t {
   checked,  ///< throws `members_cut_off` instead
-  forced    ///< changes the keys all the same, for example to lock out a stolen machine
+  forced    ///< changes the keys all the same, for example to lock out a stolen host
 };
 
 /// A member that could not take part any more after a change of keys.

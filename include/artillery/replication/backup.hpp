@@ -14,7 +14,7 @@
 
 /// @file
 /// Backups of a running chain. artillery/node/backup.hpp has the same for nodes, and restores them.
-/// docs/reference/backups.md explains what a backup contains.
+/// docs/operating/backup.md has the steps for operators.
 
 namespace artillery::replication {
 
@@ -25,7 +25,8 @@ struct backup_info {
   std::chrono::sys_seconds begun_at{};  ///< wall-clock time at which the backup began
   /// Newest record of the chain's log in the backup. The backup reflects this record, all before it, and no later one.
   version last;
-  /// Number of objects. An estimate if objects were written or erased during the backup, or are in an `engine`.
+  /// Number of keys, including internal ones for TTLs, sessions and large values. An estimate if keys were written or
+  /// deleted during the backup, or are in an `engine`.
   std::uint64_t objects = 0;
   std::uint64_t bytes = 0;      ///< size of the file
   std::uint64_t log_index = 0;  ///< newest entry of the `replicated_log`; 0: the chain has none
@@ -110,7 +111,9 @@ void start_backup(const std::shared_ptr<replication::replica_driver>& from, std:
 namespace artillery::replication {
 
 /// Passes a backup of everything that is committed to `to`. Reads and writes continue. The function object is called on
-/// the replica's executor.
+/// the replica's executor. The memory that a backup takes does not depend on the amount of data.
+/// With a `replicated_log`, the state machine first writes a snapshot, unless the node has one. The node deletes no
+/// entries until the backup ends. A leader keeps its term meanwhile.
 /// Completes: when the last piece was taken.
 /// Signature: void(std::error_code, backup_info).
 /// Errors: `errc::not_serving` (this replica is not in the chain, is cut off from it, or was dropped meanwhile: ask

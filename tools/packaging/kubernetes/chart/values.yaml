@@ -12,19 +12,19 @@ cluster: ""
 # Number of pods, up to 100: either 1, or at least `copies` and `voters`. A single pod has the only copy and the only
 # vote. With one chain, the pods beyond `copies` are spares.
 pods: 3
-# Number of chains. For more data than one pod holds, choose the number of pods that you expect. Fixed.
+# Number of shards, each of which is a chain. For more data than one pod holds, choose the number of pods that you expect. Fixed.
 chains: 1
 # Number of replicas of each chain.
 copies: 3
 # Number of copies that a write needs. It must be below `copies`, so that a pod can restart.
 replicasMin: 1
-# Number of pods that vote on the chain, or on the root of many chains: 3, 5 or 7. Not used with etcd.
+# Number of pods that vote on the chain, or on the root chain of a sharded cluster: 3, 5 or 7. Not used with etcd.
 voters: 3
 
 # With true, pods with empty volumes wait for a backup instead of bootstrapping an empty cluster. It can stay set.
 restore: false
 
-# With endpoints, etcd keeps the views of the chains, and no pod votes.
+# With endpoints, etcd keeps the placement table, and no pod votes.
 etcd:
   # Such as ["https://etcd-0.etcd:2379", "https://etcd-1.etcd:2379", "https://etcd-2.etcd:2379"].
   endpoints: []
@@ -34,15 +34,15 @@ etcd:
   tlsSecret: ""
   clientCertificate: true
 
-# Where a replica keeps its objects: memory (with a log on the volume), or rocksdb, which takes about 112 MiB of
-# memory for each replica of many chains. It can change to rocksdb, but not back.
+# Where a replica keeps its data: memory (with a log on the volume), or rocksdb, which takes about 112 MiB of
+# memory for each replica of a shard. It can change to rocksdb, but not back.
 engine: memory
 # With the engine memory, a chain refuses writes when its keys and values have this size, such as 256M. A pod holds
 # chains * copies / pods replicas, which must fit into its memory limit. By default, the agent derives a limit for all
 # its replicas from that of the pod.
 memoryMax: ""
 
-# How a pod learns its zone, so that the voters and the copies of many chains are in different zones:
+# How a pod learns its zone, so that the voters and the copies of each shard are in different zones:
 #   none       not at all
 #   podLabel   from its own label topology.kubernetes.io/zone, which Kubernetes sets from version 1.35 on
 #   nodeLabel  from that label of its node; this adds a ClusterRole that may read nodes
@@ -51,11 +51,11 @@ zones: none
 onePodPerNode: true
 
 # The agent plans with the memory limit, so the chart requests that much unless you set requests.memory.
-# A limit on the processor would stall the agent, and the chains would drop its replicas.
+# A CPU limit would stall the agent, and the chains would drop its replicas.
 resources:
   requests: {cpu: 250m}
   limits: {memory: 2Gi}
-# Each replica needs 200 MB, and 2.5 times the size of its objects. Fixed; enlarge the claims themselves instead.
+# Each replica needs 200 MB, and 2.5 times the size of its keys and values. Fixed; enlarge the claims themselves instead.
 storage:
   size: 4Gi
   className: ""
