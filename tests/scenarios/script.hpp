@@ -12,7 +12,7 @@
 
 #include "artillery/clock.hpp"
 
-// A scenario file (docs/internals/scenarios.md) has a comment that says what it shows, commands, a line `----`, and the
+// A scenario file (tests/scenarios/README.md) has a comment that says what it shows, commands, a line `----`, and the
 // trace.
 
 namespace artillery::scenarios {

@@ -32,8 +32,13 @@ struct chains_swarm {
 };
 
 [[nodiscard]] chains_swarm chains_swarm_of(std::uint64_t seed, const run_options& options);
-/// Runs nodes with many chains through the events of a year, and then checks that they serve and come to rest
-/// (docs/internals/simulating.md, "Many chains").
+/// Runs a sharded cluster through the events of a year (tests/worlds/README.md). Each shard has all checks of `nodes`.
+/// Besides M1 to M8 of docs/internals/sharding.md, the run checks:
+/// - A shard refuses the keys of other shards.
+/// - A replica withdraws only if the shard keeps its copies, or to hand over the head.
+/// - At rest, all nodes serve all shards, no surplus replica is left, and a node reads the table at most 12 times per
+///   second.
+/// - Each node that can notice a lost table stops its shards. No node stops without a cause.
 [[nodiscard]] run_result run_chains_seed(std::uint64_t seed, const run_options& options);
 
 }  // namespace artillery::sim

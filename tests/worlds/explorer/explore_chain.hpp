@@ -50,6 +50,9 @@ struct chain_scope {
 /// deadlines. A pause before a retry may end at any moment. Other deadlines pass only when nothing is in progress and a
 /// client still waits, or earlier, as often as the budget allows (`hastened`). Clocks of different nodes are never
 /// compared, since no lease ends here.
+///
+/// A stream that breaks loses any suffix of either direction, and both ends are notified at any later time. All reads
+/// are alike, so they are sent in one order. Whenever no message is in transit, the replicas must be equal.
 class chain_setup {
 public:
   struct replica_actor {

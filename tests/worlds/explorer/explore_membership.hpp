@@ -30,6 +30,11 @@ struct cluster_scope {
 /// All members share one clock. It stands still while any message is in transit, so the network is faster than every
 /// timer. Then it advances to the earliest deadline of all members. The seed of each core determines its random
 /// choices. Full exchanges of state are left out.
+///
+/// Only copies of datagrams may arrive later than a timer, if the scope allows them.
+///
+/// A member's state transitions must occur at most once and in order, and old claims must not bring a member back. All
+/// members must report a crashed member, and no live one. Deadlines must advance.
 class cluster_setup {
 public:
   struct member_actor {

@@ -34,6 +34,12 @@ struct register_scope {
 /// Every order of deliveries and writes is tried. A proposer's clock advances only to its deadlines. They pass when
 /// nothing is in transit, or earlier, as often as the scope allows (`hastened`). The clocks of voters stand still,
 /// since no lease is requested.
+///
+/// An acceptance counts when the disk has it. A write that was in progress at a crash may be found at the next start,
+/// and is lost in another crash unless the voter wrote it again. Proposers may restart and abandon requests.
+///
+/// Each ballot and each epoch must have one view, and epochs must have no gap. Each answer must agree with what was
+/// chosen, no refused proposal may be chosen, and every request must be answered.
 class register_setup {
 public:
   struct vote {

@@ -51,6 +51,28 @@ struct views_scope {
 /// - Each answer fits those before it (I5).
 /// - Once a later tail has opened, no replica that its view leaves out holds a lease (I6).
 /// - A frozen tail commits nothing (I9).
+///
+/// Simplifications:
+/// - The run begins in epoch 2, the first that accepts writes, or in epoch 3 if that admits a learner.
+/// - The register is one voter that neither crashes nor forgets. The answer to a proposal may be missing, and the
+///   proposal may be chosen later.
+/// - Stores are copied at once. Replicas do not send their settings, which are all equal.
+/// - Reports of failures, true or not, replace the deadlines that detect them. Requests are not lost.
+/// - Writes go to any replica that considers itself the head.
+/// - "Once in an epoch" in a scope's description means that a replica which lost its lease gets no other in that epoch.
+///
+/// The search ends without a bound, and skips no state, because states with the same future have the same hash:
+/// - A clock either passes the length of a lease at once, which ends the lease and the node's own gate, or moves by a
+///   nanosecond, which ends all its backoffs. Other deadlines are 10,000 hours ahead (`state_hash::coarse`). A backoff
+///   that ends later has the same effect as a stream whose hello arrives later.
+/// - The hash covers the meaning of request and stream numbers, not their values: which answer the core would accept
+///   (`core::hash_of`), and to which link a stream belongs. So retries and expired leases lead back to known states.
+/// - A stream is up at both ends at once. Before its hello, only timers that are never reached depend on it. A stream
+///   that is closed before it is up counts as one whose hello never arrives.
+/// - The history holds only what later answers are compared with (`explore_answers`). A read that is refused at once
+///   counts as never sent.
+/// - A renewal for an epoch that its sender has left, or from before the end of its lease, is never answered. A
+///   confirmation would have no effect, and a refusal the same as the next one.
 class views_setup {
 public:
   struct actor {

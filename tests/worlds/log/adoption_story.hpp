@@ -12,6 +12,9 @@ namespace artillery::sim {
 void import_database(machine& at, const hashed_state& content, log_checks& checks);
 
 /// L12: in a share of the runs with state machines, the log begins with an adoption. Call it before any node starts.
+///
+/// The adoption meets crashes, competing adopters and early entries. Exactly one adopter must succeed, durably, and
+/// none after an entry. No refused database may be replaced. Entries must wait for `replicas_min` copies.
 class adoption_story {
 public:
   adoption_story(world& where, node_cluster& cluster, const run_options& options, log_users& users)

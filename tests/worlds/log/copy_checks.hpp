@@ -15,6 +15,10 @@ namespace artillery::sim {
 [[nodiscard]] std::set<std::uint64_t> intact_entries(simulated_files folder);
 
 /// What the disks of the logs must hold. These checks read the files, and ask no log whether it is a copy.
+///
+/// The files of a complete node reach its stated index after a power cut. The window never passes a replica's files
+/// once they have caught up. An intact entry leaves a journal only if the node's durable state or snapshot has it, or a
+/// user has trimmed it.
 class copy_checks {
 public:
   explicit copy_checks(node_checks& of_nodes) noexcept : of_nodes_{of_nodes} {}

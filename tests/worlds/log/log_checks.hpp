@@ -20,7 +20,14 @@ namespace artillery::sim {
 
 namespace logs = replication::machines;
 
-/// What must hold for the replicated log of simulated nodes (docs/internals/simulating.md, "The replicated log").
+/// Checks the replicated log of simulated nodes against the rules of docs/internals/replicated-log.md.
+/// - Each state follows from the committed entries. An acknowledged entry is there once, with its result, in its
+///   submitter's order. A refused one is not.
+/// - No append is committed without its predecessor, even if entries are cancelled.
+/// - A barrier includes all that was committed before the call. A wait ends only when the state machine has its entry.
+/// - An outvoted state gets no call. Neither it nor a changed database passes a barrier. A right state is never
+///   outvoted by copies of one wrong state.
+/// - A log stops only where recovery may lose writes.
 ///
 /// The committed entries form a tree, which branches only where a history of the chain ends. Each entry begins with a
 /// number, which rises with each call.

@@ -12,6 +12,8 @@ namespace artillery::sim {
 
 /// The users of L11 in a `log_year`. Half of the runs have conditional entries. In a third, all nodes become
 /// candidates.
+///
+/// At the end, all nodes must name one stable leader, which is then paused until it is deposed.
 class log_leaders {
 public:
   log_leaders(world& where, node_cluster& cluster, log_users& users)

@@ -13,6 +13,9 @@
 namespace artillery::sim {
 
 /// The load and the faults of the nodes' logs, beside the events of a `node_year`.
+///
+/// At the end, all logs must be complete and equal, and their journals small. Only damage or nodes without disks may
+/// cost all copies. Then each node must report that, and no entry may succeed.
 class log_year {
 public:
   log_year(world& where, node_cluster& cluster, const run_options& options, bool has_damage);

@@ -13,6 +13,9 @@
 namespace artillery::sim {
 
 /// L11: compares each committed entry with what its caller has asked for.
+///
+/// Each entry meets its condition, is of the newest term, and has the index that follows from its leader's state and
+/// calls. No node gets a term twice.
 class term_checks {
 public:
   explicit term_checks(node_checks& of_nodes) noexcept : of_nodes_{of_nodes} {}

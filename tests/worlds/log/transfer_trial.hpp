@@ -26,6 +26,8 @@ inline constexpr std::size_t transfer_faults = 7;
 void draw_transfers(std::uint64_t seed, std::vector<log_settings>& all);
 
 /// Empties one node of a healthy cluster, disturbs the transfer of its snapshot, and counts what that costs.
+///
+/// At most 1.25 times the snapshot's size may be sent.
 class transfer_trial {
 public:
   transfer_trial(world& where, node_cluster& cluster, log_users& users, std::vector<machine*> machines)

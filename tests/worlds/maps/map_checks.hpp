@@ -15,6 +15,12 @@ namespace artillery::sim {
 inline constexpr std::uint64_t map_clock_lead = 1'000'000;
 
 /// Checks what the application of one process sees. Each check returns the violation, or an empty text.
+///
+/// - Each copy is a map that its owner had, and none goes back. A slow subscription arrives at the same maps. No
+///   checksum differs, unless a file was rolled back.
+/// - A copy has its owner's state, and stays until the owner is forgotten. It returns only with the owner.
+/// - Memory and tombstones stay within their limits. A copy that lacks memory is marked. Maps of absent owners never
+///   keep out that of a present one.
 class map_checks {
 public:
   /// All three must outlive the calls.

@@ -18,6 +18,16 @@
 namespace artillery::sim {
 
 /// What is done to the cluster.
+///
+/// Members start one after another with three seeds, and their traffic is counted for an idle minute. Then ten members
+/// crash in turn and return, and at last a few crash at once. `./dev sim scale` fails if a view stays incomplete, or a
+/// report is late or false. 5,000 members take a quarter of an hour. Its columns are:
+/// - COMPLETE: seconds from the last start until every member knew all others.
+/// - FIRST, LAST: seconds from a crash until its first and its last report. GROUP LAST: for simultaneous crashes.
+/// - EXPECTED: the mean of FIRST according to the SWIM paper. LIMIT: the longest LAST that the checks allow.
+/// - DATAGRAMS, BYTES, STREAM BYTES: sent per member and second while idle. BUSIEST: the most datagrams of one member.
+/// - TO JOIN: what a member sent until the cluster was idle.
+/// - SPEED: simulated time per CPU time.
 struct scale_plan {
   std::size_t members = 8;
   std::size_t seeds = 3;                                  ///< members that all others have as seeds

@@ -14,7 +14,9 @@ namespace artillery::sim {
 
 class node_cluster;
 
-/// H1: if calls of one kind keep failing at a node, a finding says so in time. It only reads the state of the nodes.
+/// H1: if writes, reads, entries or barriers keep failing at a node for 15 s, a finding there reports an outage of that
+/// chain. For refused writes, the finding may be at the node with the cause. The check only reads the state of the
+/// nodes, so it does not change the faults of a seed.
 class outage_checks {
 public:
   enum class call : std::uint8_t { write, read, entry, barrier };
@@ -42,6 +44,8 @@ private:
 
 /// H2: after the faults, the operator repairs what the findings name, and then only notices remain. It runs the world
 /// and sends surveys, so call it last. `is_true` accepts a finding about a state that the run leaves as it is.
+///
+/// All nodes must be ready within 180 s. Runs that end with a lost table or log leave this check out.
 void check_findings_end(world& where, node_cluster& cluster, const std::function<bool(const finding&)>& is_true = {});
 
 }  // namespace artillery::sim

@@ -10,7 +10,14 @@
 
 namespace artillery::sim {
 
-/// N1 to N7: the invariants of the life cycle, for one chain and for many (docs/internals/simulating.md, "Life cycle").
+/// The invariants of the life cycle, for one chain and for a sharded cluster. Each has a mutant.
+/// - N1: Soon after contact, no node serves a superseded chain.
+/// - N2: At rest, all nodes report the same size.
+/// - N3: At rest, the running replicas are the voters.
+/// - N4: A leave loses no acknowledged key, fails no accepted entry, and pauses no write for long.
+/// - N5: A chain with too few copies admits any usable node in time.
+/// - N6: A lossy host never becomes the only replica.
+/// - N7: When a resize has settled, every copy of the log is complete.
 class life_checks {
 public:
   /// `loads`: one for each chain with the users' data.

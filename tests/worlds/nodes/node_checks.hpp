@@ -26,10 +26,13 @@ struct answered_call {
   time_point ended_at;
 };
 
-/// What must hold in a simulation of whole nodes (docs/internals/simulating.md, "Whole nodes").
+/// Checks the guarantees of docs/concepts/guarantees.md in a simulation of whole nodes.
 ///
-/// A history is a range of the epochs of one chain. It ends where docs/concepts/guarantees.md allows that writes are
-/// lost.
+/// After each deletion by a replica, every acknowledged key must still be in the durable part of a log or engine, or in
+/// saved data. With `replicas_min`, that many disks must have each acknowledged write, until a directory is damaged or
+/// the operator acts.
+///
+/// A history is a range of the epochs of one chain. It ends where the guarantees allow that writes are lost.
 class node_checks {
 public:
   node_checks(const world& where, const std::vector<machine>& machines, chain_choice chain = {})

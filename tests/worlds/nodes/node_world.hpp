@@ -28,8 +28,8 @@ struct nodes_swarm {
 };
 
 [[nodiscard]] nodes_swarm nodes_swarm_of(std::uint64_t seed, const run_options& options);
-/// Runs whole nodes through the events of a year, and then checks that they serve (docs/internals/simulating.md, "Whole
-/// nodes").
+/// Runs whole nodes through the events of a year (tests/worlds/README.md). Besides `node_checks`, no alarm may be
+/// raised without a cause, each advised command must be accepted, and all nodes must serve in the end.
 [[nodiscard]] run_result run_nodes_seed(std::uint64_t seed, const run_options& options);
 
 }  // namespace artillery::sim

@@ -9,7 +9,14 @@
 
 namespace artillery::sim {
 
-/// G4 to G7: the chain reaches its size with all its data (docs/internals/simulating.md, "Resizing and replacement").
+/// Checks that the chain reaches its size with all its data.
+/// - G4: A resize reports completion only after a view had that size, and keeps the nodes that it should. Two resizes
+///   never replace the same size. Invalid sizes are refused with a reason.
+/// - G5: Within 200 s of a fault, replicas and voters match the size and are spread over the zones. All nodes report
+///   that size, and serve. A chain on disks needs no repair by the operator.
+/// - G6: After each change of a chain on disks, there is one history, and each replica's disk has every acknowledged
+///   key.
+/// - G7: At the end, the view does not change for longer than `replace_after`.
 class size_checks {
 public:
   size_checks(world& where, node_cluster& cluster, const node_load& load, const voter_checks& voters) noexcept

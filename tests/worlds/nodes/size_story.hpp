@@ -23,6 +23,10 @@ struct size_plan {
 };
 
 /// Draws changes of a cluster, and a fault for the middle of each.
+///
+/// Two of three stories resize a chain two or three times. The others lose three original voters in turn, or two of
+/// five at once, and only start new nodes. Three of four changes suffer a fault, and half of these faults wait for a
+/// hand-over of the votes. Then all lost nodes return with their directories.
 class size_story {
 public:
   size_story(world& where, node_cluster& cluster, const node_load& load, const run_options& options,

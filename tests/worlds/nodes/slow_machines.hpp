@@ -12,6 +12,8 @@ namespace artillery::sim {
 
 /// Stages one fault that slows disks or a process down, mostly while the chain is busy. If the chain was healthy
 /// before, it also checks how the chain copes.
+///
+/// A healthy chain must continue, and must drop no replica if all disks are slow.
 class slow_machines {
 public:
   slow_machines(world& where, node_cluster& cluster, node_load& load, detail::random random) noexcept

@@ -14,7 +14,12 @@ namespace artillery::sim {
 /// Returns the value of the machine's tag `zone`, or an empty text.
 [[nodiscard]] std::string zone_of(const machine& at);
 
-/// G1 to G3: each change of the voters needs a reason (docs/internals/simulating.md, "Resizing and replacement").
+/// Checks that each change of the voters has a reason.
+/// - G1: Only an unfinished resize lowers the number of voters, and only to its size. A node gives up its vote before
+///   its replica.
+/// - G2: Any other hand-over replaces at most one voter. That voter had no replica, it was absent for `replace_after`,
+///   its zone had half of the votes, or the operator asked.
+/// - G3: Without `replace_voters`, only the operator replaces a voter.
 ///
 /// The checks read the hand-overs that voters write to their disks. They use no state of the node's core.
 class voter_checks {

@@ -29,6 +29,9 @@ struct member_life {
 /// Checks what voters and members say in a run of the register. Times are true times. There is one function for each
 /// invariant. Violations are kept in the order in which they were found. `term`: that of the question which a voter
 /// answers; 0 is the first one.
+///
+/// The invariants are: one first view, one view per epoch, durable promises, reads that are linearizable and fence,
+/// final refusals, and the order of terms. No lease of an excluded node may outlive a gate.
 class register_checks {
 public:
   /// `voters`: length of each list of voters. `others`: number of voters that are not on the first list. `founded`: the
