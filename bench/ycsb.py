@@ -84,7 +84,7 @@ def run_load(system: System, options: argparse.Namespace, workload: str, shape: 
         load = processes.start(
             "load", options.artillery, "bench", "-P", ROOT / f"bench/ycsb/workload{workload}", *system.options, *words,
             "--objects", options.records, "--clients", shape.clients, "--depth", shape.depth, "--progress",
-            "--warmup", f"{milliseconds // 5}ms", "--duration", f"{milliseconds}ms", "--no-erase", "-o", "json",
+            "--warmup", f"{milliseconds // 5}ms", "--duration", f"{milliseconds}ms", "--no-delete", "-o", "json",
             stdout=output, stderr=subprocess.PIPE, text=True)
         cpu_at, messages = {}, []
         for line in load.popen.stderr or ():

@@ -102,7 +102,7 @@ enum artillery_severity {
   ARTILLERY_SEVERITY_CRITICAL = 2 /**< calls fail, or data is in danger */
 };
 
-/** A problem of a node or its cluster. docs/operating/troubleshooting.md lists the codes. Can grow. */
+/** A problem of a node or its cluster. docs/reference/findings.md lists the codes. Can grow. */
 typedef struct artillery_finding {
   const char* code;          /**< a stable name, such as "no_majority" */
   const char* node;          /**< id of the affected node; "" if a whole chain or the cluster is affected */

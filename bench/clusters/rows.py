@@ -1,4 +1,4 @@
-"""The systems that these benchmarks compare, and their figures as the rows of docs/reference/results.md."""
+"""The systems that these benchmarks compare, and their figures as the rows of docs/internals/result-format.md."""
 import re
 import shutil
 from collections.abc import Mapping

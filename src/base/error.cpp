@@ -13,15 +13,15 @@ const char* describe_data_model(errc code) noexcept {
     case errc::not_a_number: return "the value is not a signed 64-bit number in decimal digits";
     case errc::number_overflow: return "the sum does not fit into a signed 64-bit number";
     case errc::compacted:
-      return "these changes are no longer kept (see history_bytes_max): read the objects again, and watch from there";
+      return "these changes are no longer kept (see history_bytes_max): read the keys again, and watch from there";
     case errc::future_version: return "the chain has not reached the position after which the watch is to begin";
-    case errc::session_ended: return "the session has ended, and its objects are erased: open a new one";
+    case errc::session_ended: return "the session has ended, and its keys are deleted: open a new one";
     case errc::unknown_command: return "the head of the chain has no such command: register it at all replicas";
     case errc::command_failed: return "the command threw an exception, and changed nothing";
     case errc::budget_exceeded: return "the command needed more steps than command_steps_max, and changed nothing";
-    case errc::value_replaced: return "the value was overwritten or erased while it was being read: read it again";
+    case errc::value_replaced: return "the value was overwritten or deleted while it was being read: read it again";
     case errc::store_full:
-      return "the chain's memory limit is reached, and nothing was changed: erase objects, or raise store_bytes_max "
+      return "the chain's memory limit is reached, and nothing was changed: delete keys, or raise store_bytes_max "
              "(artillery agent --memory-max) at all replicas; `artillery status` names the limit";
     case errc::machine_failed: return "the state machine has failed: see the status of its log";
     case errc::log_moved: return "the log does not end at the expected index: read the newer entries, and try again";
@@ -30,17 +30,17 @@ const char* describe_data_model(errc code) noexcept {
     case errc::receiver_full:
       return "the receiver's queue stayed full, and the message was not delivered: let that program read its events, "
              "or send again with a longer timeout";
-    case errc::map_full: return "the map of this member would exceed 2 MiB or 32,768 keys: erase some keys";
+    case errc::map_full: return "the map of this member would exceed 2 MiB or 32,768 keys: delete some keys";
     case errc::cross_slot:
-      return "the cluster has many chains, and this call works only within one slot: give all its keys the same tag, "
-             "as in {cart7}/items; programs begin sessions, commands and watches through at(key)";
+      return "the cluster is sharded, and this call works only within one slot: give all its keys the same tag, as in "
+             "{cart7}/items; programs begin sessions, commands and watches through at(key)";
     case errc::table_mismatch:
-      return "the table of views was emptied, replaced or restored, or has another number of chains: see the log";
+      return "the placement table was emptied, replaced or restored, or has another number of shards: see the log";
     case errc::not_joined:
       return "no other member was found: check that one runs with the same cluster name and key, and that a seed or "
              "discovery reaches it";
     case errc::disk_full:
-      return "the chain's disks are full, and nothing was changed: erase objects, or free space at the replicas whose "
+      return "the chain's disks are full, and nothing was changed: delete keys, or free space at the replicas whose "
              "status reports a full disk";
     case errc::too_many_watches:
       return "the replica holds as many watches as watches_max allows: end other watches, or raise that limit "

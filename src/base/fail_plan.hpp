@@ -10,7 +10,7 @@
 
 #include "base/random.hpp"
 
-// What fail points are set to do (docs/reference/fail-points.md has the notation).
+// What fail points are set to do (docs/embedding/simulator.md has the notation).
 
 namespace artillery::detail {
 

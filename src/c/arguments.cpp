@@ -61,7 +61,7 @@ membership::map_change map_change_from(const artillery_step& step) {
   if (step.kind == ARTILLERY_STEP_ERASE) return {map_key_from(step.key), std::nullopt};
   if (step.kind != ARTILLERY_STEP_PUT)
     refuse("the kind is " + std::to_string(step.kind) + ": expected ARTILLERY_STEP_PUT or ARTILLERY_STEP_ERASE");
-  if (step.number != 0) refuse("a step for a map has no lifetime: set its number to 0, and use the option ttl_ms");
+  if (step.number != 0) refuse("a step for a map has no TTL: set its number to 0, and use the option ttl_ms");
   return {map_key_from(step.key), bytes_from(step.value, "value", membership::map_value_size_max)};
 }
 
@@ -256,13 +256,13 @@ replication::condition condition_from(const artillery_options& options) {
 
 replication::lifetime lifetime_from(std::int64_t time) {
   if (time < 0 || time > milliseconds_max)
-    refuse("the lifetime is " + std::to_string(time) + " ms: expected up to 100 years, or 0 for no end");
+    refuse("the TTL is " + std::to_string(time) + " ms: expected up to 100 years, or 0 for no end");
   return time == 0 ? replication::lifetime{} : replication::expires_after(milliseconds{time});
 }
 
 replication::lifetime lifetime_from(const artillery_options& options, const bytes& key, const session_table& sessions) {
   if (options.session == 0) return lifetime_from(options.ttl_ms);
-  if (options.ttl_ms != 0) refuse("the object has a time to live and a session: give one of them");
+  if (options.ttl_ms != 0) refuse("the key has a time to live and a session: give one of them");
   return sessions.lifetime_in(session_from(options.session), key.text());
 }
 

@@ -119,9 +119,8 @@ artillery_call begin_session(artillery_node* host, session_request::kind what, a
     session_request request = request_from(what, key, options);
     request.value = bytes_from(value, "value", host->value_size_max());
     if (request.key.empty() && host->sessions().has_many_chains())
-      throw refusal{
-          ARTILLERY_INVALID_ARGUMENT,
-          "the cluster has many chains, so a session needs a key: give the tag of its objects, such as {cart7}"};
+      throw refusal{ARTILLERY_INVALID_ARGUMENT,
+                    "the cluster is sharded, so a session needs a key: give the tag of its keys, such as {cart7}"};
     return [request = std::move(request)](node& at, operation& call) { open_session(at, call, request); };
   });
 }

@@ -26,7 +26,7 @@ constexpr std::array static_results{
     plain_result(ARTILLERY_INVALID_ARGUMENT,
                  "an argument is invalid: check for NULL, for options without ARTILLERY_OPTIONS_INIT or with both "
                  "callback and poll, and for a call that is not open for artillery_wait"),
-    plain_result(ARTILLERY_INVALID_CONFIGURATION, "a setting is invalid: see docs/reference/other-languages.md"),
+    plain_result(ARTILLERY_INVALID_CONFIGURATION, "a setting is invalid: see artillery.h"),
     plain_result(ARTILLERY_TOO_LARGE, "the data is larger than its limit"),
     plain_result(ARTILLERY_BUSY,
                  "too many calls (65,536), watches (65,536) or subscriptions are open: fetch results, end watches or "
@@ -44,10 +44,10 @@ constexpr std::array static_results{
     plain_result(ARTILLERY_NO_MEMORY, "there is not enough memory"),
     plain_result(ARTILLERY_FORKED, "the node belongs to the parent of this process: create nodes after the fork"),
     plain_result(ARTILLERY_OTHER_ERROR, "an unexpected error occurred: see the node's log"),
-    plain_result(ARTILLERY_NO_SPACE, "the chain is full: erase objects, free disk space, or raise store_bytes_max"),
-    plain_result(ARTILLERY_MAP_FULL, "the map of this node would exceed 2 MiB or 32,768 keys: erase some keys"),
+    plain_result(ARTILLERY_NO_SPACE, "the chain is full: delete keys, free disk space, or raise store_bytes_max"),
+    plain_result(ARTILLERY_MAP_FULL, "the map of this node would exceed 2 MiB or 32,768 keys: delete some keys"),
     plain_result(ARTILLERY_SESSION_ENDED,
-                 "the session or its lock has ended, and its objects are erased: open a new one"),
+                 "the session or its lock has ended, and its keys are deleted: open a new one"),
     plain_result(ARTILLERY_NOT_JOINED,
                  "the node found no other member: check the seeds, the cluster name and the keys")};
 static_assert(static_results.back().status == 1 - static_cast<int>(static_results.size()));

@@ -195,7 +195,7 @@ settings read_settings(const char* const* list) {
   for (std::size_t i = 0; list != nullptr && list[i] != nullptr; ++i) apply_setting(all, list[i], i);
   if (all.chains.count == 1 && all.chains.copies != 0)
     throw refusal{ARTILLERY_INVALID_CONFIGURATION,
-                  "copies is for many chains: set chains, too. One chain has `expect` copies"};
+                  "copies is for a sharded cluster: set `chains`, too. One chain has `expect` copies"};
   all.chains.replace_after = all.node.replace_after;
   all.node.chains = chains::layout(all.chains);
   if (const std::string problem = all.node.validate(); !problem.empty())

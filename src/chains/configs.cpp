@@ -23,31 +23,32 @@ duration lease_of(const config& chains, const node_config& node) noexcept {
 
 std::string problem_of(const config& chains, const node_config& node) {
   if (chains.count == 0 || chains.count > replication::chains_max)
-    return "the number of chains is " + std::to_string(chains.count) + "; 1 to 1024 are allowed";
+    return "the number of shards is " + std::to_string(chains.count) + "; 1 to 1024 are allowed";
   if (chains.count == 1 && chains.table == nullptr)
-    return "`open_store` is for many chains: with one, set node_config::objects";
+    return "`open_store` is for a sharded cluster: with one chain, set node_config::objects";
   if (chains.copies > node_config::expect_max)
     return "the number of copies is " + std::to_string(chains.copies) + "; 1 to 7 are allowed";
   if (chains.lease != duration{0} && (chains.lease < 100ms || chains.lease > 1min))
-    return "the lease of the chains must be from 100 ms to one minute";
+    return "the lease of the shards must be from 100 ms to one minute";
   if (chains.replace_after < duration{0} || chains.replace_after > 24h * 365)
     return "replace_after must be from 0 to one year";
   if (node.leases != replication::lease_mode::timed)
-    return "chains in a table need leases, since each strong read would otherwise ask the table: leave them on";
+    return "shards need leases, since each strong read would otherwise ask the placement table: set `uses_leases` to "
+           "true, or leave `chains` unset";
   if (node.objects != nullptr)
     return "`objects` is one store, but each replica needs its own: set chains::config::open_store";
   if (node.expect == 0) return {};
   if (node.expect == 1 && chains.table == nullptr && (chains.count > replicas_per_node_max || chains.copies > 1))
-    return "a single node holds one copy of at most 16 chains: lower the number of chains or copies, or set `expect` "
+    return "a single node holds one copy of at most 16 shards: lower the number of shards or copies, or set `expect` "
            "to 3. `artillery resize` adds copies later";
   if (const std::size_t copies = settings_of(chains, node).copies; node.replicas_min > copies)
     return "replicas_min is " + std::to_string(node.replicas_min) + ", but copies is " + std::to_string(copies) +
            ", so no write could succeed; lower replicas_min";
-  if (node.directory.empty()) return "a node that hosts chains of a table needs a `directory`";
+  if (node.directory.empty()) return "a node that hosts shards needs a `directory`";
   if (chains.open_store && !node.store_objects) return "`open_store` needs `store_objects`";
   if (chains.table == nullptr && node.replication_port != 0 &&
       (node.replication_port == 65'535 || node.replication_port + 1 == node.bind.port()))
-    return "the chains listen at the port after replication_port, which is not free: choose another replication_port";
+    return "the shards listen at the port after replication_port, which is not free: choose another replication_port";
   return {};
 }
 

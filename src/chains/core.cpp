@@ -21,7 +21,7 @@ namespace {
 constexpr duration idle_poll_interval = std::chrono::seconds{1};
 constexpr duration founding_poll_interval = std::chrono::milliseconds{100};
 constexpr const char* refused_root_text =
-    "this node began chains of its own with `expect` 1, but other nodes have resized chains. It refuses calls, since "
+    "this node began shards of its own with `expect` 1, but other nodes have resized shards. It refuses calls, since "
     "it lacks their data. To join, restart it with a new directory and `expect` 2 or more (artillery agent --expect). "
     "`artillery backup --dir` saves the data of its present directory";
 
@@ -300,18 +300,18 @@ void core::halt_for_rebuild(std::uint64_t lost, step& at) {
   const std::uint64_t own = guard_.cluster();
   if (lost == 0 || (own != 0 && own != lost && !detail::is_rebuilt_from(lost, own))) return;
   if (!detail::is_rebuilt_from(halted_for_, lost)) halted_for_ = lost;
-  if (halt_.empty()) halt(lost_table("a rebuild of the table of views has begun, and has not finished"), at);
+  if (halt_.empty()) halt(lost_table("a rebuild of the placement table has begun, and has not finished"), at);
 }
 
 /// Replicas and clients begin in a rebuilt table as after a restart of the node; those in memory, as after a force.
 void core::resume(step& at) {
-  if (halt_.empty()) halt("the table of views was lost", at);
+  if (halt_.empty()) halt("the placement table was lost", at);
   halt_.clear();
   authority_.reset(at);
   copy_ = {};
   reads_count_from_ = at.next_request;
   at.act(action::resume{});
-  at.log(log_level::warning, "the table of views was rebuilt, and this node starts its chains again");
+  at.log(log_level::warning, "the placement table was rebuilt, and this node starts its shards again");
 }
 
 void core::take_questions(step& at) {
@@ -416,7 +416,7 @@ bool core::is_cut_off(time_point now) const {
 std::string core::table_problem(time_point now) const {
   if (!halt_.empty()) return halt_;
   const std::string outage = copy_.outage(now);
-  return outage.empty() ? outage : "the table of views does not answer, so the chains have no leases: " + outage;
+  return outage.empty() ? outage : "the placement table does not answer, so the shards have no leases: " + outage;
 }
 
 chains::status core::status(time_point now) const {

@@ -28,7 +28,7 @@ std::string name_chains(const status& known, Predicate holds) {
     if (holds(known.chains[i]) && ++count <= named_max) names += (count == 1 ? "" : ", ") + std::to_string(i);
   }
   if (count > named_max) names += " and " + std::to_string(count - named_max) + " more";
-  return count == 0 ? names : (count == 1 ? "chain " : "chains ") + names;
+  return count == 0 ? names : (count == 1 ? "shard " : "shards ") + names;
 }
 
 /// A client that is no member does not know which nodes are present, and counts all replicas.
@@ -90,7 +90,7 @@ void add_answers(const survey_answers& answers, const host_list& hosts, std::map
       if (each.has_failed) {
         detail::finding_sink{into.health.findings, id, each.chain}.add(
             finding_code::replica_failed,
-            "the replica of chain " + std::to_string(each.chain) + " at " + hosts.name_of(id) + " has ended",
+            "the replica of shard " + std::to_string(each.chain) + " at " + hosts.name_of(id) + " has ended",
             "see the status of that node");
       }
     }
@@ -108,15 +108,15 @@ std::string explain_founding(const settings& own, const table_rows& table, const
   if (table.cluster.id == 0 && !hosts.other_data().empty()) return hosts.other_data().explain();
   const auto user = std::ranges::find_if(hosts.all(), [](const auto& each) { return each.second.tag.cluster != 0; });
   if (table.cluster.id == 0 && user != hosts.all().end() && user->first != own.id) {
-    return "this node has found no chains in its table of views, and bootstraps none, since " +
+    return "this node has found no shards in its placement table, and bootstraps none, since " +
            hosts.name_of(user->first) +
            " has some. If this lasts, give this node the same authority and prefix (--authority, --authority-prefix; "
            "in a program: chains::config::table), and a new directory";
   }
   const auto present = std::ranges::count_if(known.hosts, &host_status::is_present);
   const std::size_t needed = nodes_needed(own.count, known.copies);
-  if (own.id.is_none() || std::cmp_greater_equal(present, needed)) return "the chains are not bootstrapped yet";
-  return "waiting for more nodes: " + std::to_string(own.count) + " chains with " + std::to_string(known.copies) +
+  if (own.id.is_none() || std::cmp_greater_equal(present, needed)) return "the shards are not bootstrapped yet";
+  return "waiting for more nodes: " + std::to_string(own.count) + " shards with " + std::to_string(known.copies) +
          " copies need " + std::to_string(needed) + ", and " + std::to_string(present) + " are present";
 }
 
@@ -131,7 +131,7 @@ std::string explain_rebuilding(const table_rows& table, const host_list& hosts, 
   for (std::size_t chain = 0; chain < table.sources.size(); ++chain) {
     if (!table.views.contains(chain)) holders.insert(table.sources[chain].nodes.front());
   }
-  return "the table of views was rebuilt, and waits for the data of " +
+  return "the placement table was rebuilt, and waits for the data of " +
          name_chains(known, [](const chain_status& each) { return each.view.epoch == 0; }) + " at " +
          name_nodes(holders, hosts) + ". Start these nodes. Only if their data is lost, run `artillery recover` again";
 }
@@ -146,7 +146,7 @@ void warn_of_outsiders(const table_rows& table, const host_list& hosts, time_poi
   // The findings of the root explain why nodes wait beside a single one.
   if (names.empty() || table.cluster.is_alone || now < hosts.changed_at() + joining_time) return;
   detail::finding_sink{into.health.findings}.add(
-      finding_code::settings_differ, "these nodes do not read this table of views, and get no replicas: " + names,
+      finding_code::settings_differ, "these nodes do not read this placement table, and get no replicas: " + names,
       "See their status, and give them the same authority");
 }
 
@@ -192,12 +192,12 @@ std::string advise_restart(const status& known, const host_list& hosts) {
     const std::vector<node_id>& wanted = known.chains[i].wanted;
     if (std::ranges::none_of(wanted, [&](const node_id& each) { return hosts.is_present(each); }))
       lost.insert(wanted.begin(), wanted.end());
-    restores += (count == 1 ? "`" : ", `") + ("artillery restore FILE --chain " + std::to_string(i)) + '`';
+    restores += (count == 1 ? "`" : ", `") + ("artillery restore FILE --shard " + std::to_string(i)) + '`';
   }
   const std::string drains = drain_commands(known, [&lost](const node_id& each) { return lost.contains(each); });
   return "Start the nodes that held the data, and wait for them. Only if it is lost for good, run " +
          (drains.empty() ? "" : drains + ", and then ") +
-         "`artillery recover` at the node with the most complete copy; other nodes refuse. Without a copy, a chain "
+         "`artillery recover` at the node with the most complete copy; other nodes refuse. Without a copy, a shard "
          "begins empty. If a backup is newer than all copies, do not recover, but run " +
          restores;
 }
@@ -224,9 +224,9 @@ void examine_copies(const settings& own, const host_list& hosts, status& into) {
 }
 
 std::string why_not_to_stop(const status& known, std::size_t replicas_min) {
-  if (known.copies == 1) return "each chain has only one copy";
+  if (known.copies == 1) return "each shard has only one copy";
   if (known.copies <= replicas_min)
-    return "writes would stop: `replicas_min` is " + std::to_string(replicas_min) + ", and each chain has " +
+    return "writes would stop: `replicas_min` is " + std::to_string(replicas_min) + ", and each shard has " +
            std::to_string(known.copies) + " copies";
   const std::string lacking = name_chains(known, [&](const chain_status& each) { return each.copies < known.copies; });
   return lacking.empty() ? lacking : "fewer than " + std::to_string(known.copies) + " replicas serve " + lacking;
@@ -264,7 +264,7 @@ void warn_of_placement(const settings& own, const placement& loads, status& into
               "Set it at all nodes");
   } else if (zones.size() < into.copies && !zones.empty() && !zones.contains("")) {
     found.add(finding_code::zones_insufficient,
-              "too few zones: the nodes are in " + std::to_string(zones.size()) + ", so some of a chain's " +
+              "too few zones: the nodes are in " + std::to_string(zones.size()) + ", so some of a shard's " +
                   std::to_string(into.copies) + " copies share one",
               "Start nodes in more zones");
   }
@@ -294,7 +294,7 @@ status status_of(const settings& own, const table_rows& table, const host_list& 
   const detail::finding_sink found{known.health.findings};
   if (!hosts.dissenters().empty()) {
     found.add(finding_code::settings_differ,
-              "nodes disagree on the number of chains, and share no data: this node has " + std::to_string(own.count) +
+              "nodes disagree on the number of shards, and share no data: this node has " + std::to_string(own.count) +
                   ", but " + hosts.dissenters(),
               "Give the nodes without data the number of the others, and new directories");
   }
@@ -320,7 +320,7 @@ status status_of(const settings& own, const table_rows& table, const host_list& 
 
 finding refused_write_finding(const node_id& self, const std::string& error) {
   return detail::make_finding(finding_code::table_refuses_writes, self,
-                              "the table of views refuses writes, so no chain can replace a replica: " + error);
+                              "the placement table refuses writes, so no shard can replace a replica: " + error);
 }
 
 }  // namespace artillery::chains

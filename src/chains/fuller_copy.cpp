@@ -65,7 +65,7 @@ restart_plan plan_restarts(const status& surveyed, const survey_answers& answers
   for (std::size_t i = 0; i < surveyed.chains.size(); ++i) {
     const chain_status& each = surveyed.chains[i];
     if (each.copies != 0) continue;
-    const std::string chain = "chain " + std::to_string(i);
+    const std::string chain = "shard " + std::to_string(i);
     const auto returning = std::ranges::find_if(answers, [&](const auto& of) {
       return has_replica_at(each.view, of.first) && report_from(of.first, i, answers).is_returning;
     });
@@ -87,17 +87,16 @@ restart_plan plan_restarts(const status& surveyed, const survey_answers& answers
   }
   if (plan.chains.empty() && elsewhere.empty())
     return {errc::has_quorum,
-            {recovery_kind::none, "neither the table nor a chain is lost; nothing was changed." + automatic +
+            {recovery_kind::none, "neither the placement table nor a shard is lost; nothing was changed." + automatic +
                                       " For other problems, see the status of this node"}};
   plan.report.kind = recovery_kind::restart;
   plan.is_partial = !elsewhere.empty();
   if (plan.chains.empty()) plan.error = plan.report.fuller_copy.is_none() ? errc::not_serving : errc::stale_epoch;
   plan.report.explanation =
       (plan.chains.empty()
-           ? "no chain can be recovered at this node; nothing was changed."
-           : "No replica of these chains is left, so they continue with this node's copies. "
-             "Acknowledged writes that only absent nodes have are lost to them, so start all nodes that "
-             "you can first.") +
+           ? "no shard can be recovered at this node; nothing was changed."
+           : "No replica of these shards is left, so they continue with this node's copies. Acknowledged writes that "
+             "only absent nodes have are lost to them, so start all nodes that you can first.") +
       elsewhere + automatic;
   return plan;
 }
@@ -106,14 +105,13 @@ recovery_report describe_rebuild(std::error_code error, const rebuild_report& re
   if (error) return {recovery_kind::rebuild, rebuilt.problem.empty() ? error.message() : rebuilt.problem};
   recovery_report report{
       recovery_kind::rebuild,
-      "The table of views is lost, and is rebuilt: each chain continues from the most complete copy "
-      "at a running node. Acknowledged writes that only absent nodes have are lost to the chains, so "
-      "start all nodes that you can first. Such nodes join when they return, and set these writes "
-      "aside."};
+      "The placement table is lost, and is rebuilt: each shard continues from the most complete copy at a running "
+      "node. Acknowledged writes that only absent nodes have are lost to the shards, so start all nodes that you can "
+      "first. Such nodes join when they return, and set these writes aside."};
   for (const std::string& each : rebuilt.warnings) report.explanation += " Warning: " + each + '.';
   for (std::size_t i = 0; i < rebuilt.chains.size(); ++i) {
     const rebuilt_chain& each = rebuilt.chains[i];
-    report.copies += (i == 0 ? "Chain " : " Chain ") + std::to_string(i) +
+    report.copies += (i == 0 ? "Shard " : " Shard ") + std::to_string(i) +
                      (each.last.seq == 0 ? " begins empty."
                                          : " continues at " + each.holder_name + ", up to record " +
                                                std::to_string(each.last.seq) + '.');

@@ -49,7 +49,7 @@ void local_health::update(const table_rows& table, const host_list& hosts, const
     if (own == at.facts.replicas.end() || !takes_part(own->second) ||
         own->second.status.epoch < table.view_of(chain).epoch)
       detail::finding_sink{findings_, self, chain}.add(
-          finding_code::replica_joining, "this node is not a replica of chain " + std::to_string(chain) + " yet");
+          finding_code::replica_joining, "this node is not a replica of shard " + std::to_string(chain) + " yet");
   }
 }
 
@@ -71,7 +71,7 @@ void local_health::examine_writes(std::size_t chain, const table_rows& table, co
       !detail::still_fail(std::max(client.reads_failed_at, client.writes_failed_at), at.now()))
     return;
   found->chain = chain;
-  found->cause = "chain " + std::to_string(chain) + ": " + found->cause;
+  found->cause = "shard " + std::to_string(chain) + ": " + found->cause;
   findings_.push_back(*std::move(found));
 }
 

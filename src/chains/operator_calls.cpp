@@ -28,7 +28,7 @@ void operator_calls::update(table_copy& copy, const host_list& hosts, const std:
     const bool resizes = open.asked.what == kind::resize || open.asked.what == kind::check_resize;
     const bool is_late = at.is_due(open.asked.deadline);
     const bool has_copy = copy.is_from(open.needs_copy_from);
-    const std::string silence = problem.empty() ? "the table of views has not answered in time" : problem;
+    const std::string silence = problem.empty() ? "the placement table has not answered in time" : problem;
     std::optional<call_result> result;
     if (open.asked.what == kind::check_settled) {
       if (is_late) result = {call, errc::timed_out, silence};

@@ -11,10 +11,10 @@ namespace artillery::chains {
 namespace {
 
 std::string explain_stall(stall_cause cause, const host_list::host& node) {
-  if (node.tag.is_cut_off) return "it cannot reach the table of views";
+  if (node.tag.is_cut_off) return "it cannot reach the placement table";
   switch (cause) {
-    case stall_cause::no_request: return "its request to join does not arrive at the chain's tail";
-    case stall_cause::unreachable: return "the chain's tail cannot connect to " + to_string(node.reached_at);
+    case stall_cause::no_request: return "its request to join does not arrive at the shard's tail";
+    case stall_cause::unreachable: return "the shard's tail cannot connect to " + to_string(node.reached_at);
     case stall_cause::not_caught_up: return "it does not catch up with the writes";
     case stall_cause::copy_stopped: break;
   }
@@ -24,7 +24,7 @@ std::string explain_stall(stall_cause cause, const host_list::host& node) {
 }  // namespace
 
 std::string pending_changes(const settings& own, const table_rows& table, const host_list& hosts, time_point now) {
-  if (table.views.size() < own.count) return "the chains are not bootstrapped yet";
+  if (table.views.size() < own.count) return "the shards are not bootstrapped yet";
   if (mutant(chains_mutation::settles_early)) return {};
   const auto must_go = [&](const node_id& each) {
     const auto row = table.nodes.find(each);
@@ -48,7 +48,7 @@ std::string pending_changes(const settings& own, const table_rows& table, const 
   const auto add = [&](std::size_t count, const std::string& what) {
     if (count != 0)
       text += (text.empty() ? "" : "; ") + what + ' ' + std::to_string(count) + " of " + std::to_string(own.count) +
-              " chains";
+              " shards";
   };
   add(lacking, "adding replicas to");
   add(moving, "moving or dropping replicas of");
@@ -75,7 +75,7 @@ void examine_stalls(const table_rows& table, const host_list& hosts, std::vector
       const bool waits = table.wanted_of(chain).has(id);
       detail::finding_sink{into, {}, chain}.add(
           finding_code::move_stalled,
-          "the move of chain " + std::to_string(chain) + " to " + hosts.name_of(id) +
+          "the move of shard " + std::to_string(chain) + " to " + hosts.name_of(id) +
               (waits ? " makes no progress: " : " was abandoned: ") + why,
           std::string{"Check the ports, the disk and the status of that node"} +
               (waits ? ", or start another node" : ". It is tried again later, or when it restarts"));

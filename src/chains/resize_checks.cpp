@@ -11,7 +11,7 @@ namespace artillery::chains {
 
 resize_refusal check_resize(std::size_t copies, const settings& own, const table_rows& table, const host_list& hosts) {
   if (table.views.size() < own.count)
-    return {errc::not_serving, "the chains are not bootstrapped yet. `artillery status` shows what they wait for"};
+    return {errc::not_serving, "the shards are not bootstrapped yet. `artillery status` shows what they wait for"};
   std::set<node_id> older;
   std::size_t available = 0;
   std::size_t replicas_min = own.replicas_min;
@@ -37,7 +37,7 @@ resize_refusal check_resize(std::size_t copies, const settings& own, const table
   const std::size_t needed = nodes_needed(own.count, copies);
   if (available >= needed || copies == table.cluster.copies) return {};
   return {errc::invalid_argument,
-          "too few nodes: " + std::to_string(own.count) + " chains with " + std::to_string(copies) + " copies need " +
+          "too few nodes: " + std::to_string(own.count) + " shards with " + std::to_string(copies) + " copies need " +
               std::to_string(needed) + ", and " + std::to_string(available) +
               " are present and not drained. Start more nodes first, with the same `chains` and `expect` 2 or more"};
 }

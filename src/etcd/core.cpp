@@ -179,7 +179,7 @@ bool core::on_answer(call& which, std::size_t member, gateway_answer answer) {
 void core::check_revision(const call& which, const gateway_answer& answer) {
   const revision_mark& known = which.known_before;
   if (rollback_.empty() && answer.cluster == known.cluster && answer.revision < known.revision) {
-    rollback_ = "the table of views went back in time: etcd's revision fell from " + std::to_string(known.revision) +
+    rollback_ = "the placement table went back in time: etcd's revision fell from " + std::to_string(known.revision) +
                 " to " + std::to_string(answer.revision) + ", so etcd was emptied or restored from an older snapshot";
   }
   if (answer.cluster != newest_.cluster || answer.revision > newest_.revision)

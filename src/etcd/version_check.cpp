@@ -39,7 +39,7 @@ void version_check::on_result(const http_result& result) {
   text.clear();
   if (has_stale_reads(*release)) {
     text = "release " + release->substr(0, std::min<std::size_t>(release->find_first_not_of("0123456789."), 16)) +
-           " can return stale reads after its process was paused (etcd issue 20418), and the chains then can, too. "
+           " can return stale reads after its process was paused (etcd issue 20418), and the shards then can, too. "
            "Upgrade it to 3.4.42, 3.5.28, 3.6.9 or later";
   }
   warning_ = join_by_member(endpoints_, texts_);

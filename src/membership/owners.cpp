@@ -9,7 +9,8 @@
 #include "base/random.hpp"
 #include "base/wide_integer.hpp"
 
-// docs/reference/owners.md defines the result, which must never change: all releases in a cluster must agree on it.
+// artillery/membership/owners.hpp defines the result, which must never change: all releases in a cluster must agree on
+// it.
 
 namespace artillery::membership {
 namespace {

@@ -128,7 +128,7 @@ struct driver_base::state final : stream_hub::observer {
                  ", since this process did not read them in time. " +
                  (buffer < wanted ? "Its receive buffer has only " + std::to_string(buffer) +
                                         " bytes: raise net.core.rmem_max to " + std::to_string(wanted)
-                                  : std::string{"Give it more processor time"}));
+                                  : std::string{"Give it more CPU time"}));
   }
 
   void listen(datagram_socket& socket, datagram_socket::handler on_message) {

@@ -28,7 +28,7 @@
 #include "net/strand.hpp"
 #include "net/stream/stream_limits.hpp"
 
-// Runs a core (ARCHITECTURE.md: "The shape every core has") on sockets and a timer. See src/net/README.md.
+// Runs a core (ARCHITECTURE.md: "Cores") on sockets and a timer. See src/net/README.md.
 
 namespace artillery::net {
 

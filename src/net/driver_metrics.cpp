@@ -26,7 +26,7 @@ constexpr std::array datagram_rows{std::to_array<detail::metric_row<datagram_cou
 constexpr std::array stream_rows{std::to_array<detail::metric_row<stream_counters>>({
     {"frames_sent", &stream_counters::frames_sent, "Frames sent over TCP"},
     {"frames_received", &stream_counters::frames_received, "Frames received over TCP"},
-    {"frames_shared", &stream_counters::frames_shared, "Always 0: chains do not share connections"},
+    {"frames_shared", &stream_counters::frames_shared, "Always 0: shards do not share connections"},
     {"frames_dropped", &stream_counters::frames_dropped, "Frames dropped because the connection had ended"},
     {"stream_bytes_sent", &stream_counters::bytes_sent, "Bytes sent over TCP"},
     {"stream_bytes_received", &stream_counters::bytes_received, "Bytes received over TCP"},

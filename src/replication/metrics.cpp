@@ -59,12 +59,12 @@ constexpr std::array replica_rows{std::to_array<detail::metric_row<replica_count
     {"replication.store_failures", &replica_counters::store_failures, "Exceptions that the store threw"},
     {"replication.forwarded_writes", &replica_counters::forwarded_writes,
      "Writes of clients that this replica passed on towards the head"},
-    {"replication.queries", &replica_counters::queries, "Reads of several objects and pages of scans answered"},
+    {"replication.queries", &replica_counters::queries, "Reads of several keys and pages of scans answered"},
     {"replication.changes_sent", &replica_counters::changes_sent, "Changes sent to watches"},
     {"replication.watches_compacted", &replica_counters::watches_compacted,
      "Watches that needed changes that were no longer kept"},
     {"replication.expired_objects", &replica_counters::expired_objects,
-     "Objects that this replica erased as head, since their lifetime was over"},
+     "Keys that this replica deleted as head, since their TTL or session had ended"},
     {"replication.refused_requests", &replica_counters::refused_requests,
      "Transactions and commands that ended with an error at this head"},
 })};
@@ -101,7 +101,7 @@ void visit_counters(const client_counters& counters, const metric_sink& visit) {
 
 void visit_state(const replica_status& now, std::size_t objects, const metric_sink& visit) {
   using detail::gauge;
-  visit(gauge("replication.objects", objects, "Objects in the store"));
+  visit(gauge("replication.objects", objects, "Keys in the store"));
   visit(gauge("replication.memory_bytes", now.memory_bytes, "Bytes of keys and values in the memory store"));
   visit(gauge("replication.disk_bytes", now.disk.log_bytes, "Bytes of the log on disk"));
   visit(gauge("replication.sync_micros", static_cast<std::uint64_t>(now.disk.sync_time / std::chrono::microseconds{1}),
@@ -110,15 +110,15 @@ void visit_state(const replica_status& now, std::size_t objects, const metric_si
   visit(gauge("replication.epoch", now.epoch, "Epoch of the view that this replica is in; 0 if it is in none"));
   visit(gauge("replication.last", now.last, "Newest record of the log"));
   visit(gauge("replication.commit", now.commit, "Newest committed record that this replica knows"));
-  visit(gauge("replication.dirty_objects", now.dirty_objects, "Objects with a write that is not committed yet"));
+  visit(gauge("replication.dirty_objects", now.dirty_objects, "Keys with a write that is not committed yet"));
   visit(gauge("replication.window_bytes", now.window_bytes, "Bytes of writes that are not committed yet"));
   visit(gauge("replication.sessions", now.sessions, "Open sessions of clients"));
   visit(gauge("replication.watches", now.watches, "Watches that wait here for a change"));
   visit(gauge("replication.history_bytes", now.history_bytes, "Bytes of the changes that are kept for watches"));
   visit(gauge("replication.expiring_objects", now.expiring_objects,
-              "Objects that expire, end with a session, or have a large value"));
+              "Keys that expire, end with a session, or have a large value"));
   visit(gauge("replication.client_sessions", now.client_sessions,
-              "Sessions with which objects can end, uploads and large values"));
+              "Sessions with which keys can end, uploads and large values"));
   visit(gauge("replication.stopped", now.stopped ? 1 : 0, "1 if the chain cannot commit writes at present, else 0"));
   visit(gauge("replication.alarms", now.alarms.size(), "Alarms about committed data that the chain does not have"));
 }

@@ -13,7 +13,7 @@
 
 namespace artillery::sim {
 
-/// The file of a program's records. docs/reference/simulator.md describes its format. The calls block until the disk
+/// The file of a program's records. artillery/sim/driver.hpp describes its format. The calls block until the disk
 /// has finished. Thread safety: one call at a time.
 class record_file {
 public:

@@ -169,7 +169,7 @@ TEST_CASE("a write to a full chain has a status of its own, and passes after an 
   const std::string text(600'000, 'v');
   const artillery_bytes value{text.data(), text.size()};
   REQUIRE(node.wait(artillery_put(node.at, key, value, &options))->status == ARTILLERY_OK);
-  node.refuses(artillery_put(node.at, {"other", 5}, value, &options), "erase objects", ARTILLERY_NO_SPACE);
+  node.refuses(artillery_put(node.at, {"other", 5}, value, &options), "delete keys", ARTILLERY_NO_SPACE);
   REQUIRE(node.wait(artillery_erase(node.at, key, &options))->status == ARTILLERY_OK);
   CHECK(node.wait(artillery_put(node.at, {"other", 5}, value, &options))->status == ARTILLERY_OK);
 }

@@ -59,7 +59,7 @@ TEST_CASE("a backup of two chains, restored at two nodes, founds a cluster of fo
 
   fleet all{4};
   CHECK(artillery::restore_backup(files[0], all.folder("a")).error == errc::invalid_argument);
-  CHECK(restore_backups({files[0]}, all.folder("a")).explanation.find("file of chain 1") != std::string::npos);
+  CHECK(restore_backups({files[0]}, all.folder("a")).explanation.find("file of shard 1") != std::string::npos);
   CHECK_FALSE(std::filesystem::exists(all.folder("a")));
   CHECK(restore_backups(files, all.folder("a"), {4, 1, 2}).restored == std::vector<std::size_t>{0, 1});
   CHECK(restore_backups(files, all.folder("a"), {4, 2, 2}).error == errc::directory_in_use);

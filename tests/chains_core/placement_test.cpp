@@ -413,7 +413,7 @@ TEST_CASE("chains wait for enough nodes, and say how many", "[chains][diagnosis]
   ideal_fleet fleet{4, 3};
   add_nodes(fleet, 2);
   REQUIRE(fleet.settle());
-  CHECK(advice_of(fleet) == "waiting for more nodes: 4 chains with 3 copies need 3, and 2 are present");
+  CHECK(advice_of(fleet) == "waiting for more nodes: 4 shards with 3 copies need 3, and 2 are present");
 }
 
 TEST_CASE("too few zones are reported, and a new zone gets a copy of each chain", "[chains][diagnosis]") {
@@ -439,7 +439,7 @@ TEST_CASE("nodes with another number of chains are named, and get no replicas", 
   const artillery::finding* const found = known.health.find(artillery::finding_code::settings_differ);
   REQUIRE(found != nullptr);
   CHECK_THAT(found->text(),
-             Contains("disagree on the number of chains") && Contains("this node has 4, but eight has 8"));
+             Contains("disagree on the number of shards") && Contains("this node has 4, but eight has 8"));
 }
 
 TEST_CASE("the fewest copies are those of the chain with the most absent nodes", "[chains][diagnosis]") {

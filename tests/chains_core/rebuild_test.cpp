@@ -93,9 +93,9 @@ TEST_CASE("a rebuild is refused with its cause", "[chains][rebuild]") {
   CHECK_THAT(after([](auto& all, auto&) { all.found.silent = {all.b}; }), Contains("do not answer"));
   CHECK_THAT(after([](auto& all, auto&) { all.found.table.reset(); }), Contains("Start etcd first"));
   CHECK_THAT(after([](auto& all, auto& b) { all.found.table->cluster = {b.cluster + foreign, 2, 3}; }),
-             Contains("table of views belongs to another cluster"));
+             Contains("placement table belongs to another cluster"));
   CHECK_THAT(after([](auto&, auto& b) { b.cluster += foreign; }), Contains("another cluster than those of"));
-  CHECK_THAT(after([](auto&, auto& b) { b.seen = seen_table{b.cluster}; }), Contains("reads another table"));
+  CHECK_THAT(after([](auto&, auto& b) { b.seen = seen_table{b.cluster}; }), Contains("reads another placement table"));
   CHECK_THAT(after([](auto&, auto& b) { b.copies[1].has_failed = true; }), Contains("chains/1"));
   CHECK_THAT(after([](auto&, auto& b) { b.copies[1].is_read = false; }), Contains("still reads"));
 }

@@ -37,8 +37,8 @@ TEST_CASE("an older answer stops a node only if its read was sent after the newe
   guarded_node node;
   CHECK(node.check(2, table_after(9, 5)).empty());
   CHECK(node.check(1, table_after(8, 4)).empty());
-  CHECK_THAT(node.check(3, table_after(8, 5)), Contains("went back in time") && Contains("nothing was erased"));
-  CHECK_THAT(node.check(3, table_after(10, 4)), Contains("the epoch 4 for chain 0, but this node has seen 5"));
+  CHECK_THAT(node.check(3, table_after(8, 5)), Contains("went back in time") && Contains("nothing was deleted"));
+  CHECK_THAT(node.check(3, table_after(10, 4)), Contains("the epoch 4 for shard 0, but this node has seen 5"));
 }
 
 TEST_CASE("later writes do not hide that the table went back in time", "[chains][guard]") {
@@ -61,14 +61,14 @@ TEST_CASE("a node stops at a table that is older than its disk", "[chains][guard
   node.guard.note_epoch(0, 6, node.at);
   CHECK_THAT(node.check(3, table_after(1, 5)), Contains("went back in time"));
   CHECK(node.guard.check_whole(3, table_after(1, 6), {0}).empty());
-  CHECK_THAT(node.guard.check_whole(3, table_after(1, 6), {0, 1}), Contains("it lacks chain 1"));
+  CHECK_THAT(node.guard.check_whole(3, table_after(1, 6), {0, 1}), Contains("it lacks shard 1"));
 }
 
 TEST_CASE("a node stops at a table that is not its own, and names the cause", "[chains][guard]") {
   guarded_node node;
   CHECK_THAT(node.check(1, {}), Contains("is empty"));
   CHECK_THAT(node.check(1, {.cluster = {8, 2, 3}}), Contains("another cluster"));
-  CHECK_THAT(node.check(1, {.cluster = {7, 4, 3}}), Contains("has 4 chains, but this node is configured for 2"));
+  CHECK_THAT(node.check(1, {.cluster = {7, 4, 3}}), Contains("has 4 shards, but this node is configured for 2"));
   CHECK_THAT(node.check(1, table_after(1, 1), 99), Contains("another etcd cluster"));
   CHECK_THAT(node.check(1, {.unreadable = "view/0"}), Contains("view/0") && Contains("cannot be read"));
 }

@@ -52,7 +52,7 @@ struct fleet_on_etcd : chains_test::fleet {
 
   /// Checks that the node has stopped its chains for this cause, and that the files of each chain have its object.
   void check_halt(const std::string& name, const std::string& cause) {
-    wait_for_remark(name, "nothing was erased");
+    wait_for_remark(name, "nothing was deleted");
     CHECK_THAT(artillery::chains::status_of((*this)[name]).remark, Contains(cause));
     CHECK(read_error(name) == errc::table_mismatch);
     INFO(name << '\n' << log);
@@ -204,7 +204,7 @@ TEST_CASE("a rebuild keeps the objects of nodes without disks", "[etcd]") {
   servers.start();
   fleet_on_etcd nodes{servers, 3, 1s, false};
   servers.run("etcdctl del --prefix /test/");
-  for (const char* name : {"a", "b", "c"}) nodes.wait_for_remark(name, "nothing was erased");
+  for (const char* name : {"a", "b", "c"}) nodes.wait_for_remark(name, "nothing was deleted");
   CHECK(nodes.read_error("a") == errc::table_mismatch);
 
   nodes.must<artillery::chains::rebuild_report>(

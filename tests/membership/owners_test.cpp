@@ -48,7 +48,7 @@ std::string rankings(const std::vector<member>& members, int keys) {
 
 // Never change the expectations of the first two tests: members of all releases must compute the same owners.
 
-TEST_CASE("keys have the owners that docs/reference/owners.md shows", "[membership][owners]") {
+TEST_CASE("keys have the owners that artillery/membership/owners.hpp shows", "[membership][owners]") {
   const auto members = documented_members();
   const auto in_three_ways = [&](std::string_view key) {
     return ranking(members, key) + " | " + ranking(members, key, {.zone_tag = ""}) + " | " +

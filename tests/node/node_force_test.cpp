@@ -276,7 +276,7 @@ TEST_CASE("a chain whose objects were only in memory begins again by itself afte
   REQUIRE(town.all.until([&] { return !town.put(user, "new", "kept"); }));
   CHECK(user.node->chain()->epoch > lost_epoch);
   CHECK(town.read(user, "k").empty());
-  CHECK(says(town.remarks, "its objects were only in memory"));
+  CHECK(says(town.remarks, "its data was only in memory"));
 }
 
 TEST_CASE("a chain does not begin again by itself while a node is away that may hold its objects", "[node][restart]") {

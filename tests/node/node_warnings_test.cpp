@@ -179,7 +179,7 @@ TEST_CASE("a chain at its memory limit refuses writes and says why, and accepts 
   };
   REQUIRE_FALSE(put("a"));
   CHECK(put("b") == errc::store_full);
-  CHECK(warns_of(one, "erase objects, or raise `store_bytes_max`"));
+  CHECK(warns_of(one, "delete keys, or raise `store_bytes_max`"));
   REQUIRE_FALSE(all.result_of<replication::write_result>(
                        [&](auto done) { one.node->async_erase("a", call_options{15s}, std::move(done)); })
                     .first);

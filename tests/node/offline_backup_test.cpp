@@ -149,7 +149,7 @@ TEST_CASE("a directory that cannot become a backup stays as it is, and the error
     refuses(log, missing, "Name the directory of an agent");
     refuses(node, missing, "has no log");
     fs::create_directory(node + "/register");
-    refuses(node, missing, "no folder `chain` or `alone`");
+    refuses(node, missing, "no subdirectory `chain` or `alone`");
   }
   SECTION("in use") {
     write_log(log, three_writes());

@@ -198,7 +198,7 @@ def test_status_names_a_damaged_log_while_the_chain_lacks_its_data(cluster):
         log = node.logs()[-1]
         log.write_bytes(log.read_bytes().replace(b"key/5", b"key/X"))
     cluster.start(a, b, c)
-    wait_until("status names the folder", lambda: a.advice("folder `damaged-"))
+    wait_until("status names the folder", lambda: a.advice("subdirectory `damaged-"))
 
 
 def test_agents_that_have_only_damaged_logs_found_no_chain(cluster):
@@ -210,7 +210,7 @@ def test_agents_that_have_only_damaged_logs_found_no_chain(cluster):
         log.write_bytes(log.read_bytes().replace(b"key/5", b"key/X"))
     for _ in range(2):  # the first start moves the logs aside
         cluster.start(a, b, c)
-        wait_until("status names the folder", lambda: a.advice("folder `damaged-"))
+        wait_until("status names the folder", lambda: a.advice("subdirectory `damaged-"))
         wait_until("a waits for its chain", lambda: a.advice("an empty directory"))
         cluster.cut_power()
 

@@ -65,7 +65,7 @@ TEST_CASE("an engine that does what it should passes the check", "[replication][
 }
 
 TEST_CASE("the check of engines names what an engine does wrong", "[replication][engine]") {
-  CHECK(mentions(faults_of([](map_engine& e) { e.forgets_erases = true; }), "fetch does not return the object"));
+  CHECK(mentions(faults_of([](map_engine& e) { e.forgets_erases = true; }), "fetch does not return the value"));
   CHECK(mentions(faults_of([](map_engine& e) { e.forgets_checksums = true; }), "version and checksum"));
   CHECK(mentions(faults_of([](map_engine& e) { e.ranges_skip_first = true; }), "does not begin with the key"));
   CHECK(mentions(faults_of([](map_engine& e) { e.fails_with = std::make_error_code(std::errc::io_error); }),

@@ -1,4 +1,4 @@
-# Golden scenarios: each file is a test. docs/internals/scenarios.md describes how to read and write them.
+# Golden scenarios: each file is a test. tests/scenarios/README.md describes how to read and write them.
 add_library(artillery_scenario_rooms STATIC EXCLUDE_FROM_ALL
   difference.cpp discovery_room.cpp discovery_words.cpp membership_room.cpp membership_words.cpp register_room.cpp
   register_words.cpp replication_room.cpp replication_words.cpp room.cpp script.cpp stage.cpp trace.cpp view_register.cpp)

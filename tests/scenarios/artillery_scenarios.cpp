@@ -1,5 +1,5 @@
 // Runs scenario files and compares their traces: `./dev scenarios`, or `./dev scenarios --rewrite` to replace the
-// expected traces. docs/internals/scenarios.md says how to write a scenario.
+// expected traces. tests/scenarios/README.md says how to write a scenario.
 #include <algorithm>
 #include <cstdio>
 #include <exception>

@@ -10,7 +10,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Nodes on one link. Commands: docs/internals/scenarios.md.
+/// Nodes on one link. Commands: tests/scenarios/README.md.
 class discovery_room final : public room, public sim::discovery_observer {
 public:
   discovery_room() {

@@ -12,7 +12,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Members of one cluster. Commands: docs/internals/scenarios.md.
+/// Members of one cluster. Commands: tests/scenarios/README.md.
 class membership_room final : public room, private sim::membership_observer {
 public:
   membership_room() {

@@ -141,7 +141,7 @@ private:
   told tell_;
 };
 
-/// The voters of a founded register, and the processes that use it. Commands: docs/internals/scenarios.md.
+/// The voters of a founded register, and the processes that use it. Commands: tests/scenarios/README.md.
 class register_room final : public room {
 public:
   register_room() { stage_.play(*this); }

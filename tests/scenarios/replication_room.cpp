@@ -14,7 +14,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// A chain, its clients, and their messages. Commands: docs/internals/scenarios.md.
+/// A chain, its clients, and their messages. Commands: tests/scenarios/README.md.
 class replication_room final : public room {
 public:
   replication_room() {

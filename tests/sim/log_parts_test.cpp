@@ -345,7 +345,7 @@ TEST_CASE("a receiver of release 0.3 gets no snapshot with a folder, and causes 
   CHECK(ask(snapshot_info{{1, 1, 8}, 100}) == peer_message::kind::snapshot);
   CHECK(ask(snapshot_info{{1, 1, 9}, 100, 0, true}) == peer_message::kind::report);
   CHECK(ask({}) == peer_message::kind::report);
-  CHECK(serving.problem().ends_with("cannot load one with a folder: upgrade it"));
+  CHECK(serving.problem().ends_with("cannot load one with a directory: upgrade it"));
 }
 
 TEST_CASE("a machine whose entries cannot be read counts as stalled", "[log]") {

@@ -1,4 +1,4 @@
-// Every role of a certificate against every operation. docs/operating/certificates.md has the same table.
+// Every role of a certificate against every operation. docs/operating/security.md has the same table.
 #include <algorithm>
 #include <array>
 #include <asio/detached.hpp>

@@ -224,7 +224,7 @@ def lost_chain():
     keys = fill(a)
     own = json_of(c, "status")
     lost = next(str(chain["index"]) for chain in own["chains"]["chains"] if chain["replicas"] == [own["id"]])
-    refuses(c, ["chain", "restart", "--yes"], 1, "--chain INDEX")
+    refuses(c, ["chain", "restart", "--yes"], 1, "--shard INDEX")
     refuses(c, ["chain", "restart", "--chain", "3"], 1, "expected 0 to 2")
     refuses(c, ["chain", "restart", "--chain", lost, "--yes"], 1, "is not lost")
     c.kill()  # even in a forced leave, another node may get a copy in time
@@ -303,7 +303,7 @@ def bad_input():
     text_of(c, "put", "k", "v", *WAIT)
     other = start("other", "--chains", "3", expect="2")
     for agent in (a, other):
-        shows(agent, "nodes disagree on the number of chains")
+        shows(agent, "nodes disagree on the number of shards")
     refuses(other, ["get", "k", "--timeout", "100ms"], 4)
     wait_until("c has stored its cluster", lambda: os.path.exists(f"{cluster.folder}/c/chains/layout"))
     text_of(c, "leave", *WAIT)
@@ -378,7 +378,7 @@ def unreachable_etcd():
         if not HAS_ETCD:
             return does_not_start([*authority, "--expect", "0"], 2, "built without the component etcd")
         agent = start("a", *authority, expect="1")
-        shows(agent, "the table of views does not answer")
+        shows(agent, "the placement table does not answer")
         refuses(agent, ["put", "k", "v", "--timeout", "100ms"], 4, address)
         refuses(agent, ["chain", "repair"], 1, "etcd")
         refuses(agent, ["chain", "wait", "--timeout", "100ms"], 4, "not settled")

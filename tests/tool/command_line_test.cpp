@@ -307,17 +307,56 @@ TEST_CASE("an invalid option of another command is rejected with its name and th
       {{"leave", "--reason", std::string(65, 'r')}, "--reason", "expected at most 64"},
       {{"watch", "--timeout", "soon"}, "--timeout", "500ms"},
       {{"reachability", "--timeout", "2h"}, "--timeout", "1ms to 1h"},
-      {{"chain"}, "subcommand", "artillery chain --help"},
+      {{"chain"}, "a command is missing", "artillery chain --help"},
       {{"chain", "nope"}, "there is no command 'chain nope'", "status add remove replace promote repair restart"},
       {{"chain", "resize", "0"}, "N", "1 to 7"},
       {{"chain", "resize", "3", "--root", "8"}, "--root", "1 to 7"},
-      {{"chain", "add"}, "NODE", "artillery chain --help"},
-      {{"chain", "status", "a"}, "a", "artillery chain --help"},
-      {{"chain", "status", "--force"}, "--force", "artillery chain --help"},
-      {{"chain", "repair", "--yes"}, "--force", "artillery chain --help"},
+      {{"chain", "add"}, "NODE", "artillery chain add --help"},
+      {{"chain", "status", "a"}, "a", "artillery chain status --help"},
+      {{"chain", "status", "--force"}, "--force", "artillery chain status --help"},
+      {{"chain", "repair", "--yes"}, "--force", "artillery chain repair --help"},
       {{"members", "--watch", "--timeout", "soon"}, "--timeout", "500ms"},
       {{"seek", "printer", "--timeout", "1s", "--timeout", "2s"}, "--timeout", "can be given only once"},
   });
+}
+
+TEST_CASE("an unknown command or option gets the nearest name as a suggestion", "[tool][command line]") {
+  require_refused({
+      {{"stauts"}, "there is no command 'stauts'", "did you mean 'status'?"},
+      {{"delte", "k"}, "there is no command 'delte'", "did you mean 'delete'?"},
+      {{"chain", "stats"}, "there is no command 'chain stats'", "did you mean 'chain status'?"},
+      {{"put", "k", "v", "--tll", "5s"}, "there is no option '--tll'", "did you mean '--ttl'?"},
+      {{"put", "--tll", "5s"}, "there is no option '--tll'", "did you mean '--ttl'?"},
+      {{"agent", "--shrads=3"}, "there is no option '--shrads'", "did you mean '--shards'?"},
+      {{"state", "put", "k", "v", "--fiel", "f"}, "did you mean '--file'?", "artillery state put --help"},
+      {{"lock", "k", "--wiat", "1s", "--", "ls", "-l"}, "there is no option '--wiat'", "did you mean '--wait'?"},
+      {{"--name", "b", "status"}, "'--name'", "write options after it"},
+      {{"add", "k", "-5", "surplus"}, "surplus", "artillery add --help"},
+  });
+}
+
+TEST_CASE("a refused combination names both options and the way out", "[tool][command line]") {
+  require_refused({
+      {{"agent", "--key", "k", "--insecure"}, "--key excludes --insecure", "remove one of the two"},
+      {{"backup", "file", "--yes"}, "--yes requires --dir", "give both, or neither"},
+      {{"agent", "--shards", "2", "--no-leases"}, "--no-leases: cannot be used with --shards", "remove one of the two"},
+      {{"agent", "--engine", "rocksdb", "--in-memory"}, "--in-memory", "remove one of the two"},
+  });
+}
+
+TEST_CASE("a released name and its newer name mean the same", "[tool][command line]") {
+  for (const char* name : {"--expires", "--ttl"}) {
+    CHECK(parse<tool::write_options>({"put", "k", "v", name, "5s"}).expires == 5s);
+    CHECK(refusal_of({"state", "put", "k", "v", name, "5s"}) == "it was accepted");
+    CHECK_THAT(refusal_of({"txn", "--del", "k", name, "5s"}), Catch::Contains("expected --put KEY VALUE right before"));
+  }
+  for (const char* name : {"--set-expiry", "--set-ttl"})
+    CHECK_THAT(refusal_of({"txn", name, "k", "soon"}), Catch::Contains("invalid value 'soon'"));
+  for (const char* name : {"del", "delete"})
+    CHECK(parse<tool::write_options>({name, "k"}).what == tool::write_options::kind::del);
+  for (const char* name : {"--chains", "--shards"}) CHECK(parse<tool::agent_options>({"agent", name, "4"}).chains == 4);
+  for (const char* name : {"--beat-min", "--heartbeat-min"})
+    CHECK(parse<tool::agent_options>({"agent", name, "2s"}).beat_min == 2s);
 }
 
 TEST_CASE("options of get, put, cas and del are parsed", "[tool][command line]") {

@@ -92,6 +92,17 @@ TEST_CASE("the command line wins over the configuration file, and both are check
   CHECK_THAT(mistake_in_file("expect = many", {"--expect", "5"}), Catch::Contains("agent.toml:1: expect: invalid"));
 }
 
+TEST_CASE("both names of a setting are one setting, which is reported by its released name", "[tool][config]") {
+  for (const std::string name : {"chains", "shards"}) {
+    const tool::agent_options options = options_from_file(name + " = 4");
+    CHECK(options.chains == 4);
+    CHECK(options.config.values.at("chains") == std::vector<std::string>{"4"});
+    CHECK(options_from_file(name + " = 4", {"--shards", "2"}).config.overridden == std::set<std::string>{"chains"});
+    CHECK_THAT(mistake_in_file('\n' + name + " = 17"), Catch::Contains("agent.toml:2: --shards: a single agent"));
+  }
+  CHECK_THAT(mistake_in_file("chains = 4\nshards = 2"), Catch::Contains(":2: shards is already set in line 1"));
+}
+
 TEST_CASE("a mistake in a configuration file is refused with file, line and remedy", "[tool][config]") {
   const std::vector<std::pair<std::string, std::string>> cases{
       {"\r\n\r\nexpcet = 3", ":3: there is no setting 'expcet'; did you mean 'expect'?"},

@@ -214,8 +214,9 @@ def every_feature_works(cluster, artillery):
     check(do.run("get k --raw", restored) == "vw", "an agent reads its data from the disk")
     many_chains_work(cluster, do)
     without_agent = {"config", "version", "discover", "announce", "seek"}
-    usage = do.run("--help", False).split("Subcommands:")[1].split("\n\n")[0]
-    listed = set(re.findall(r"^  (\S+) ", usage, re.MULTILINE))
+    usage = do.run("--help", False).split("Examples:")[0]
+    listed = set(re.findall(r"^  ([a-z][\w-]*)", usage, re.MULTILINE))
+    check("del" in listed, "the help lists the commands")
     check(listed <= do.used | without_agent, f"this test also runs {listed - do.used - without_agent}")
 
     folders = [pathlib.Path(name) for name in ("a", "b", "c", "restored")]

@@ -112,7 +112,7 @@ def many_chains():
         browser.open(first)
         shows("#nodes th bdi", "first", SHOWN)
         shows("#chains .pill", "complete", "complete")
-        shows("#chains-summary", "2 chains of 2 · 0 moving · 1 object")
+        shows("#chains-summary", "2 shards of 2 · 0 moving · 1 key")
         links = browser.value('[...document.querySelectorAll("#nodes a")].map(one => one.href)')
         check(sorted(links) == sorted(f"http://127.0.0.1:{one.http_port}/" for one in (first, second)), "each node has a link")
         check(browser.value("window.hit") is None, "names stay text")

@@ -1,7 +1,7 @@
 """Sends the same requests to an agent and to redis-server, and compares the replies, with their types and error texts.
 
 Arguments: the agent's port, the socket of redis-server, the first seed, the number of seeds.
-The requests avoid the differences that docs/reference/redis.md lists.
+The requests avoid the differences that docs/operating/redis.md lists.
 """
 
 import itertools

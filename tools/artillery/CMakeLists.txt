@@ -11,6 +11,7 @@ add_library(artillery_command STATIC
   command_line/peer_options.cpp
   command_line/program.cpp
   command_line/shared_options.cpp
+  command_line/usage_errors.cpp
   command_line/verbatim_words.cpp
   commands/advertise.cpp
   commands/agent.cpp
@@ -192,7 +193,7 @@ endif()
 
 # The manual page and the completion scripts, made from the definitions of the command's options.
 artillery_program(artillery_pages
-  SOURCES pages/completion.cpp pages/description.cpp pages/main.cpp pages/manual_page.cpp
+  SOURCES pages/completion.cpp pages/description.cpp pages/main.cpp pages/manual_page.cpp pages/reference_page.cpp
   LINKS artillery_command)
 set_target_properties(artillery_pages PROPERTIES UNITY_BUILD ON)
 set(pages artillery.1 artillery.bash _artillery artillery.fish)

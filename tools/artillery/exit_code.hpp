@@ -7,7 +7,7 @@
 
 namespace tool {
 
-/// Exit codes of the command. Documented in docs/reference/command.md and in `artillery --help`; scripts rely on the
+/// Exit codes of the command. Documented in docs/reference/commands.md and in `artillery --help`; scripts rely on the
 /// numbers.
 enum class exit_code : int {
   done = 0,

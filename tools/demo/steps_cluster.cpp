@@ -155,7 +155,7 @@ void stop_agents(agents& crowd, account& told) {
     const int result = one->process->wait();
     if (result != 0)
       throw failure{exit_code::failed,
-                    "agent " + one->name + " ended with " + std::to_string(result) + " instead of 0"};
+                    "agent " + one->name + " exited with code " + std::to_string(result) + " instead of 0"};
   }
   told.done("no process is left");
 }

@@ -6,7 +6,7 @@
 #include <string_view>
 
 /// @file
-/// Which of many chains holds a key: see docs/reference/many-chains.md.
+/// Which of many chains holds a key: see docs/operating/sharding.md.
 
 namespace artillery::replication {
 

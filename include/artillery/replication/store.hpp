@@ -54,7 +54,7 @@ class engine_buffer;
 /// versions of an object are applied in ascending order of `seq`.
 /// If the copy for a new replica fails and starts again, its store may receive the same version twice.
 ///
-/// Reserved objects: if the application uses lifetimes, sessions or large values, the store also receives objects whose
+/// Reserved keys: if the application uses lifetimes, sessions or large values, the store also receives objects whose
 /// keys begin with `reserved_prefix`. Keep them like all others.
 ///
 /// Exceptions: a function that throws should leave the object unchanged. The replica then checks the content of the

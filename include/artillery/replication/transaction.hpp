@@ -98,7 +98,7 @@ public:
   static constexpr std::size_t conditions_max = 10'000;  ///< most conditions of one transaction
   /// Maximum number of operations in each of the two lists.
   static constexpr std::size_t operations_max = 10'000;
-  /// Maximum size of all keys and values together. docs/operating/upgrade.md has the limits while older releases are
+  /// Maximum size of all keys and values together. docs/releases has the limits while older releases are
   /// replicas.
   static constexpr std::size_t bytes_max = std::size_t{16} << 20U;
   /// If that is more, they may exceed the chain's `value_size_max` by this many bytes.

@@ -16,7 +16,8 @@ using changes_signature = void(std::error_code, change_batch);
 
 /// Reports every committed change of a range of keys once, in the order of the chain's log. A watch continues by itself
 /// after a reconnect or a failover. It queues nothing: the replicas keep the newest changes
-/// (`replica_config::history_bytes_max`), and `async_next` fetches them.
+/// (`replica_config::history_bytes_max`), and `async_next` fetches them. From the second call on, a replica pushes up
+/// to 32 KiB of changes per request to a `client`. A node gets one response per request.
 ///
 /// A replica keeps these changes in memory, from the time when it joins. A watch can fall behind by that size, or by 64
 /// view changes. A waiting watch never falls behind, however many other keys change. A partitioned replica refuses

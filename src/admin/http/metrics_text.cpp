@@ -126,7 +126,7 @@ void add_chain_metrics(metrics_writer& to, const node_facts& facts) {
 void add_table_metrics(metrics_writer& to, const node_facts& facts) {
   if (facts.table.chains.empty()) return;
   to.flag("chains.wrong_table", has_own_finding(facts, finding_code::table_mismatch),
-          "1 if this node has halted its chains, since the table was emptied, replaced or restored, else 0");
+          "1 if this node has halted its shards, since the placement table was emptied, replaced or restored, else 0");
 }
 
 void add_latency_metrics(metrics_writer& to, latencies& timed) {
@@ -160,7 +160,7 @@ std::uint64_t resident_pages() {
 /// These have the names that all client libraries of Prometheus use.
 void add_process_metrics(metrics_writer& to, const server_figures& figures) {
   to.single("process_cpu_seconds_total", "counter", static_cast<double>(std::clock()) / CLOCKS_PER_SEC,
-            "Processor time of the process, in user mode and in the system");
+            "CPU time of the process, in user mode and in the system");
   to.single("process_start_time_seconds", "gauge", fractional_seconds{figures.started.time_since_epoch()}.count(),
             "Time at which the process started, since 1970");
   if (const std::uint64_t pages = resident_pages(); pages != 0)

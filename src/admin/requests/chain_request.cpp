@@ -198,8 +198,8 @@ void replace_node(served_node& node, const control::message& request, const repl
 nlohmann::json root_force_refusal(std::error_code error) {
   nlohmann::json reply = control::error_reply(error);
   reply["error"]["message"] =
-      "this agent was no replica of the root to the end, or the views are in etcd; nothing was changed. If the table "
-      "of views is lost, run `artillery recover`";
+      "this agent was no replica of the root to the end, or the views are in etcd; nothing was changed. If the "
+      "placement table is lost, run `artillery recover`";
   return reply;
 }
 
@@ -247,8 +247,8 @@ std::optional<nlohmann::json> refusal_with_table(const std::string& change, cons
   if (change == "restart") {
     return control::error_reply(
         "invalid_argument",
-        "the views of this cluster are in a table, which cannot be restarted: if it is lost, run `artillery "
-        "recover`. Otherwise name the chain that has lost its data: artillery chain restart --chain INDEX");
+        "the views of this cluster are in a placement table, which cannot be restarted: if it is lost, run `artillery "
+        "recover`. Otherwise name the shard that has lost its data: artillery chain restart --shard INDEX");
   }
   // A node that has restarted without a majority has no view of its root.
   if (node.chain() || change == "force") return std::nullopt;

@@ -23,7 +23,7 @@ const char* explain_loss(replication::lock_loss::reason why) {
     case replication::lock_loss::reason::session_ended: return "its session has ended";
     case replication::lock_loss::reason::object_changed: break;
   }
-  return "its object was erased or changed";
+  return "its key was deleted or changed";
 }
 
 /// Time in which a client must accept the offer of a lock.

@@ -79,8 +79,7 @@ private:
         range, options, cancellable_step([this](std::error_code error, const replication::erase_result& result) {
           if (error && result.erased == 0) return refuse(error);
           if (error)
-            return refuse(error,
-                          error.message() + "; " + std::to_string(result.erased) + " objects were erased before");
+            return refuse(error, error.message() + "; " + std::to_string(result.erased) + " keys were deleted before");
           finish({{"ok", true}, {"erased", result.erased}, {"version", version_json(result.version)}});
         }));
   }

@@ -29,9 +29,9 @@ using nlohmann::json;
 
 json too_large_tags(std::size_t size, std::size_t most) {
   if (size <= most) {
-    return control::error_reply("too_large", "the tags have " + std::to_string(size) +
-                                                 " bytes, and leave no room for those that an agent with many chains "
-                                                 "adds: remove some");
+    return control::error_reply(
+        "too_large", "the tags have " + std::to_string(size) +
+                         " bytes, and leave no room for those that an agent with sharding adds: remove some");
   }
   return control::error_reply("too_large",
                               "the tags have " + std::to_string(size) + " bytes; at most " + std::to_string(most) +

@@ -33,8 +33,8 @@ nlohmann::json object_refusal(const served_node& node, std::error_code error, co
         "a replica of the chain runs an older release, which cannot do this: upgrade all replicas";
   } else if (error == artillery::errc::cross_slot) {
     reply["error"]["message"] =
-        "the cluster has many chains, and this works only within one slot: give all keys the same tag, as in "
-        "{cart7}/items and {cart7}/total";
+        "the cluster is sharded, and this works only within one slot: give all keys the same tag, as in {cart7}/items "
+        "and {cart7}/total";
   } else if (error == artillery::errc::table_mismatch && !status.chain_remark.empty()) {
     reply["error"]["message"] = status.chain_remark;
   } else if (!status.chain_remark.empty() &&

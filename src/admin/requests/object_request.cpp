@@ -56,7 +56,7 @@ void answer_get(json reply, const entry& object, bool knows_large, const reply_h
   const auto large_size = object.value ? artillery::replication::large_value_size(*object.value) : std::nullopt;
   if (!large_size) return done(std::move(reply), object.value);
   if (!knows_large) {
-    return done(control::error_reply("too_large", "the object has a large value of " + std::to_string(*large_size) +
+    return done(control::error_reply("too_large", "the key has a large value of " + std::to_string(*large_size) +
                                                       " bytes: read it with the command of the agent's release, or "
                                                       "with the request get_stream"),
                 std::nullopt);

@@ -61,7 +61,7 @@ json full_map_reply(served_node& node) {
       "map_full", "the write does not fit into this agent's map, which has " + std::to_string(own.size_bytes()) +
                       " of " + std::to_string(artillery::membership::map_size_max) + " bytes and " +
                       std::to_string(own.keys()) + " of " + std::to_string(artillery::membership::map_keys_max) +
-                      " keys; nothing was changed. Erase keys with `artillery state del`");
+                      " keys; nothing was changed. Delete keys with `artillery state del`");
 }
 
 json unsaved_map_reply(std::error_code error) {

@@ -21,7 +21,7 @@ using nlohmann::json;
 
 json refusal_without_table() {
   return control::error_reply("invalid_configuration",
-                              "this agent has one chain with its own voters (no --chains or --authority)");
+                              "this agent has one chain with its own voters (no --shards or --authority)");
 }
 
 json rebuild_reply(std::error_code error, const artillery::chains::rebuild_report& report) {
@@ -54,7 +54,7 @@ void handle_rebuild(served_node& node, const control::message& request, const re
 
 json refusal_of_restart(std::error_code error, const served_node& node, std::size_t chain) {
   using artillery::errc;
-  const std::string name = "chain " + std::to_string(chain);
+  const std::string name = "shard " + std::to_string(chain);
   if (error == errc::chain_in_use) {
     return control::error_reply("chain_in_use", "a replica of " + name +
                                                     " answers, so its data is not lost; nothing was changed. If its "
@@ -66,7 +66,7 @@ json refusal_of_restart(std::error_code error, const served_node& node, std::siz
   if (error == errc::stale_epoch) {
     return control::error_reply("stale_epoch",
                                 "another agent may have a more complete copy of " + name +
-                                    "; nothing was changed. Restart the chain at that agent, or stop it first");
+                                    "; nothing was changed. Restart the shard at that agent, or stop it first");
   }
   if (error != errc::not_serving) return control::error_reply(error);
   std::string names;
@@ -77,7 +77,7 @@ json refusal_of_restart(std::error_code error, const served_node& node, std::siz
   return control::error_reply(
       "not_serving",
       "this agent has no replica of " + name + "; nothing was changed. " +
-          (names.empty() ? "No node of that chain is present: give them up with `artillery drain NODE --no-wait`. "
+          (names.empty() ? "No node of that shard is present: give them up with `artillery drain NODE --no-wait`. "
                            "`artillery chain status` then shows its new nodes"
                          : "Run the command at one of these agents: " + names));
 }
@@ -88,7 +88,7 @@ void restart_one_of_many(served_node& node, const control::message& request, con
   const std::size_t count = artillery::chains::status_of(node).chains.size();
   if (count == 0) return done(refusal_without_table(), std::nullopt);
   const auto chain = number_field(request.head, "chain", 0, count - 1);
-  if (!chain) throw bad_field{"'chain' must be the index of a chain"};
+  if (!chain) throw bad_field{"'chain' must be the index of a shard"};
   artillery::chains::async_restart(node, *chain, node.bind([&node, done, index = *chain](std::error_code error) {
     done(error ? refusal_of_restart(error, node, index) : json{{"ok", true}}, std::nullopt);
   }));

@@ -233,8 +233,8 @@ std::string node_host::explain(std::error_code error) {
   if (status == ARTILLERY_CANCELLED || !node_) return {};
   if (error == errc::not_joined) return node_->join_remark();
   if (error == errc::cross_slot)
-    return "the cluster has many chains, so a watch or a transaction must stay within one slot: give the keys the same "
-           "tag, and watch a prefix with the whole tag, such as {cart7}/";
+    return "the cluster is sharded, so a watch or a transaction must stay within one slot: give the keys the same tag, "
+           "and watch a prefix with the whole tag, such as {cart7}/";
   const bool is_about_chain =
       status == ARTILLERY_TIMED_OUT || status == ARTILLERY_OUTCOME_UNKNOWN || status == ARTILLERY_NOT_SERVING;
   const bool may_have_ended = status == ARTILLERY_NOT_RUNNING || status == ARTILLERY_INVALID_CONFIGURATION ||

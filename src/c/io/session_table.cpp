@@ -22,8 +22,8 @@ replication::lifetime session_table::lifetime_in(artillery_session number, std::
   // The same chain would be enough. But a program could then work with some keys and fail with others.
   if (has_many_chains_ && replication::slot_of_key(key) != replication::slot_of_key(found->second.key.text()))
     throw refusal{ARTILLERY_INVALID_ARGUMENT,
-                  "the cluster has many chains, so an object must be in the slot of its session: give the object's key "
-                  "and the key of the session or lock the same tag, such as {cart7}"};
+                  "the cluster is sharded, so a key must be in the slot of its session: give it the same tag as the "
+                  "key of the session or lock, such as {cart7}"};
   return replication::ends_with(found->second.session);
 }
 

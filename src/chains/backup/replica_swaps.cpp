@@ -29,7 +29,7 @@ std::optional<call_result> replica_swaps::close(call_id id, open_call& call, rep
   if (std::exchange(call.has_begun, true)) return runs ? std::nullopt : std::optional{call_result{id}};
   if (runs && is_replica(own->second.status.view, own->second.status.self))
     return call_result{id, errc::chain_in_use,
-                       "this node is a replica of the chain, so its data is not lost; nothing was changed"};
+                       "this node is a replica of the shard, so its data is not lost; nothing was changed"};
   replicas.suspend(call.asked.chain, at);
   return std::nullopt;  // the facts lack a replica that was started in this step
 }

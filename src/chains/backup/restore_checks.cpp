@@ -20,28 +20,28 @@ replication::disk_problem restore_refusal(errc code, const std::string& cause, c
 }  // namespace
 
 replication::disk_problem restore_checks::check_chain(const status& surveyed) const {
-  const std::string name = "chain " + std::to_string(chain);
+  const std::string name = "shard " + std::to_string(chain);
   if (chain >= surveyed.chains.size())
     return restore_refusal(errc::invalid_argument, "there is no " + name, "Expected 0 to " + std::to_string(count - 1));
   const bool lacks_table = std::ranges::any_of(surveyed.health.findings, [](const finding& each) {
     return each.code == finding_code::table_unavailable || each.code == finding_code::table_mismatch;
   });
   if (lacks_table || surveyed.chains[chain].view.epoch == 0)
-    return restore_refusal(errc::not_serving, "the table of views gives no view of " + name,
+    return restore_refusal(errc::not_serving, "the placement table gives no view of " + name,
                            "Follow `artillery status` first");
   if (surveyed.chains[chain].copies == 0) return {};
   return restore_refusal(errc::chain_in_use, "a replica of " + name + " answers, so its data is not lost",
-                         "To return to an earlier state, restore all chains into a new cluster");
+                         "To return to an earlier state, restore all shards into a new cluster");
 }
 
 replication::disk_problem restore_checks::check_header(const replication::backup_info& backup) const {
   const auto name = [](replication::chain_share share) {
-    return "chain " + std::to_string(share.index) + " of " + std::to_string(share.count);
+    return "shard " + std::to_string(share.index) + " of " + std::to_string(share.count);
   };
   if (const replication::chain_share own{chain, count}; backup.chain != own.number()) {
     const auto other = replication::chain_share::of_number(backup.chain);
     return restore_refusal(errc::invalid_argument,
-                           "the backup is of " + (other ? name(*other) : "no data chain") + ", not of " + name(own),
+                           "the backup is of " + (other ? name(*other) : "no shard") + ", not of " + name(own),
                            "Use the file chain-" + std::to_string(chain) + ".backup of this cluster");
   }
   if (how.allows_other_cluster || backup.cluster.empty() || backup.cluster == cluster) return {};
@@ -68,7 +68,7 @@ replication::disk_problem restore_checks::check_space(const replication::disk_us
   return restore_refusal(
       errc::disk_full,
       "the restore needs at least " + std::to_string((needed >> 20U) + 1) +
-          " MiB of free disk space, including room for the compactions of this node's chains, but only " +
+          " MiB of free disk space, including room for the compactions of this node's shards, but only " +
           std::to_string(disk.free >> 20U) + " MiB are free",
       "Free space, or restore at another node");
 }
@@ -80,7 +80,7 @@ replication::disk_problem restore_checks::check_content(const replication::backu
   if (backup.log_index != 0 || epoch > known.view.epoch) {
     return restore_refusal(errc::invalid_argument,
                            std::string{"the backup is of another cluster, and has "} +
-                               (backup.log_index != 0 ? "a replicated log" : "later versions than this chain"),
+                               (backup.log_index != 0 ? "a replicated log" : "later versions than this shard"),
                            "Use a backup of this cluster, or restore this one into a new cluster");
   }
   if (!how.allows_other_cluster && known.view.epoch - epoch >= replication::epoch_jump_min) {

@@ -83,9 +83,10 @@ disk_problem restore_chain(std::vector<backup_source>& files, replication::chain
                                [&filter](replication::kept_item& each) { filter.narrow(each); });
   source.info = file.info();
   if (problem || source.info.log_index == 0) return problem;
-  return {errc::invalid_argument, source.path +
-                                      " has a replicated log, which needs one chain with its own voters. Restore it "
-                                      "without a number of chains"};
+  return {
+      errc::invalid_argument,
+      source.path +
+          " has a replicated log, which needs one chain with its own voters. Restore it without a number of shards"};
 }
 
 backup_set set_of(disk_problem problem, const std::vector<backup_source>& files) {

@@ -94,7 +94,7 @@ private:
     if (problem) result.explanation = problem.explanation.empty() ? problem.code.message() : problem.explanation;
     if (problem && is_installed_) {
       result.explanation +=
-          ". This node keeps the restored copy. If the chain does not serve, run `artillery recover` here";
+          ". This node keeps the restored copy. If the shard does not serve, run `artillery recover` here";
     }
     const auto clean_up = [staged = staged_] {
       staged->clean_up();
@@ -173,7 +173,7 @@ void call_detail::start_restore(const chains_at& at, std::size_t chain, std::str
   const node_config& node = driver->configuration();
   if (node.expect == 0 || !node.store_objects)
     return done(errc::invalid_configuration,
-                {"this node keeps no replicas on a disk. Restore the chain at one that does"});
+                {"this node keeps no replicas on a disk. Restore the shard at one that does"});
   const auto job = std::make_shared<chain_restore>(driver, restore_checks{node.cluster, node.chains.count, chain, how},
                                                    std::move(path), std::move(from), std::move(done));
   net::dispatch_task(driver->strand(), detail::task::of([job] { job->begin(); }));

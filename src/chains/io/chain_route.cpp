@@ -63,7 +63,7 @@ void chain_route::run_plan(bytes plan, const replication::write_options& options
     if (!keys.is_one_slot()) return done({}, refused_across_slots(keys.explain()));
     if (!keys.empty() && keys.chain() != share_.index)
       return done(
-          {}, refused_across_slots("the keys belong to another chain: make the call through at(key) of one of them"));
+          {}, refused_across_slots("the keys belong to another shard: make the call through at(key) of one of them"));
   }
   calls().run_plan(std::move(plan), options, std::move(done));
 }

@@ -20,7 +20,7 @@ public:
     std::string problem = chains_folder{node.directory, chains_.count, chains_.table == nullptr}.read(stored);
     if (!problem.empty() || stored.backup == 0 || (node.expect != 0 && node.store_objects)) return problem;
     return "the directory " + node.directory +
-           " holds a restored backup, but this node keeps no objects on its disk: set `expect`, and `store_objects` to "
+           " holds a restored backup, but this node keeps no data on its disk: set `expect`, and `store_objects` to "
            "true (artillery agent: leave out --in-memory)";
   }
   [[nodiscard]] std::unique_ptr<detail::chains_module> make(

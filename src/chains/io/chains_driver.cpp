@@ -173,7 +173,7 @@ void chains_driver::restart_lost_chains(bool is_confirmed, recovery_handler done
 void chains_driver::restart_each(restart_plan plan, recovery_handler done) {
   if (!plan.error && plan.chains.empty() && plan.is_partial) {
     plan.error = errc::chain_stopped;
-    plan.report.explanation = "only some of the lost chains were recovered. " + plan.report.explanation;
+    plan.report.explanation = "only some of the lost shards were recovered. " + plan.report.explanation;
   }
   if (plan.error || plan.chains.empty()) return done(plan.error, std::move(plan.report));
   const std::size_t chain = plan.chains.back();
@@ -181,7 +181,7 @@ void chains_driver::restart_each(restart_plan plan, recovery_handler done) {
   auto next = [this, chain, plan = std::move(plan), done = std::move(done)](std::error_code error) mutable {
     plan.error = error;
     if (error)
-      plan.report.explanation = "chain " + std::to_string(chain) + " was not restarted (" + error.message() +
+      plan.report.explanation = "shard " + std::to_string(chain) + " was not restarted (" + error.message() +
                                 "): see the status, and retry if it still has no replica";
     restart_each(std::move(plan), std::move(done));
   };

@@ -69,8 +69,8 @@ std::string chains_folder::read(stored_layout& into) const {
   for (const char* each : {"/chain", "/alone", "/restored"}) {
     if (!is_there(directory_ + each)) continue;
     return "the directory " + directory_ +
-           " holds the data of one chain with its own voters; nothing was changed. "
-           "Start this node as before. To change to many chains, restore a backup into a new cluster";
+           " holds the data of one chain with its own voters; nothing was changed. Start this node as before. To "
+           "change to shards, restore a backup into a new cluster";
   }
   for (std::size_t chain = 0; chain < count_; ++chain) {
     if (is_there(path_of(chain))) into.chains.insert(chain);
@@ -104,11 +104,11 @@ std::string chains_folder::read_layout(stored_layout& into) const {
     into.size = {};
   if (count != count_) {
     return "the directory " + directory_ + " belongs to a cluster with " + std::to_string(count) +
-           " chains, but this node is configured for " + std::to_string(count_) +
+           " shards, but this node is configured for " + std::to_string(count_) +
            "; nothing was changed. The number changes only by restoring a backup into a new cluster";
   }
   if (table == "any" || (table == "root") == has_root_) return {};
-  return "the directory " + directory_ + " belongs to a cluster whose table of views is " +
+  return "the directory " + directory_ + " belongs to a cluster whose placement table is " +
          (has_root_ ? "outside, as in etcd" : "in its root") + "; nothing was changed. Start this node with that table";
 }
 
@@ -141,11 +141,11 @@ std::string chains_folder::erase(std::size_t chain) const {
   if (!error) error = net::sync_file(path());
   if (!error) error = clear_erased(chain);
   if (!error && keeps_data) {
-    return "the deleted replica of chain " + std::to_string(chain) +
-           " had saved data that the chain may lack. It is now in " + path() + "/saved-" + std::to_string(chain) +
-           "-*: see docs/operating/rescue-data.md";
+    return "the deleted replica of shard " + std::to_string(chain) +
+           " had saved data that the shard may lack. It is now in " + path() + "/saved-" + std::to_string(chain) +
+           "-*: see docs/operating/recovery.md";
   }
-  return error ? "the folder " + path_of(chain) +
+  return error ? "the directory " + path_of(chain) +
                      " is no longer needed, but cannot be deleted: " + detail::explain_disk_error(error)
                : "";
 }

@@ -28,7 +28,7 @@ struct replica_parts {
 
 log_sink log_of_chain(const log_sink& all, std::size_t chain) {
   if (!all) return {};
-  return [all, start = "chain " + std::to_string(chain) + ": "](log_level level, std::string_view component,
+  return [all, start = "shard " + std::to_string(chain) + ": "](log_level level, std::string_view component,
                                                                 std::string_view text) {
     all(level, component, start + std::string{text});
   };
@@ -199,7 +199,7 @@ void hosted_replicas::erase_folder(std::size_t chain,
   };
   const auto error =
       net::detached_calls::run(on_strand_.strand(), folder_.locking(remove), [post = post_, then] { post(then); });
-  if (error) replicas_.at(chain).failure = "no thread can be started to delete its folder: " + error.message();
+  if (error) replicas_.at(chain).failure = "no thread can be started to delete its directory: " + error.message();
 }
 
 void hosted_replicas::stop(std::function<void()> done) {

@@ -114,7 +114,7 @@ void router::run_plan(bytes plan, const replication::write_options& options,
     return routes_[keys_of(*changes, routes_.size()).chain()]->run_plan(std::move(plan), options, std::move(done));
   const auto* erasure = std::get_if<replication::range_erasure>(&*decoded);
   if (erasure == nullptr)
-    return done({}, refused_across_slots("the cluster has many chains: begin a session or a command through at(key)"));
+    return done({}, refused_across_slots("the cluster is sharded: begin a session or a command through at(key)"));
   const auto chain = chain_of(erasure->range, routes_.size());
   chain ? routes_[*chain]->run_plan(std::move(plan), options, std::move(done))
         : erase_at_all(plan, options, std::move(done));

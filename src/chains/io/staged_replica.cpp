@@ -19,10 +19,11 @@ disk_problem staged_replica::prepare_folder() {
   if (!checks_.how.is_dry_run) {
     error = lock_.open(work);
     if (error == std::errc::device_or_resource_busy)
-      return {errc::already_running, "this node already restores this chain: wait for the end"};
+      return {errc::already_running, "this node already restores this shard: wait for the end"};
     is_locked_ = !error;
     if (!error) std::filesystem::remove_all(path(), error);
-    if (error) return {error, "the folder " + work.string() + " cannot be used: " + detail::explain_disk_error(error)};
+    if (error)
+      return {error, "the directory " + work.string() + " cannot be used: " + detail::explain_disk_error(error)};
   }
   space_.open(work.parent_path());
   return claim_space(0);
@@ -69,8 +70,8 @@ disk_problem staged_replica::install() {
   space_.close();  // the replica opens its own account
   const std::error_code error = folder_.replace(checks_.chain, path(), result_.former_folder);
   if (!error) return {};
-  return {error,
-          "the folder " + folder_.path_of(checks_.chain) + " cannot be replaced: " + detail::explain_disk_error(error)};
+  return {error, "the directory " + folder_.path_of(checks_.chain) +
+                     " cannot be replaced: " + detail::explain_disk_error(error)};
 }
 
 void staged_replica::clean_up() {

@@ -61,14 +61,14 @@ void departure::update(const table_rows& table, const host_list& hosts, bool has
     } else if (!is_last_copy) {
       released_.insert(chain);
       if (verdict.is_worth_waiting() && !were_released.contains(chain))
-        at.log(log_level::warning, "this node leaves chain " + std::to_string(chain) +
+        at.log(log_level::warning, "this node leaves shard " + std::to_string(chain) +
                                        " with fewer healthy replicas than `replicas_min`, so its writes may stop. "
                                        "Start this node again, or wait for another one to join");
     }
   }
   if (calls_.empty()) return;
   const bool was_waiting = !remark_.empty();
-  remark_ = needed.empty() ? "" : "waiting until another node has a copy of these chains: " + needed;
+  remark_ = needed.empty() ? "" : "waiting until another node has a copy of these shards: " + needed;
   at.wake_after(departure_interval);
   if (needed.empty()) {
     if (!released_.empty()) notifies_until_ = at.now() + departure_notice_time;
@@ -78,7 +78,7 @@ void departure::update(const table_rows& table, const host_list& hosts, bool has
   needed_until_ = at.now();
   if (!was_waiting) at.log(log_level::warning, "leaving: " + remark_);
   if (!at.is_due(until_)) return;
-  at.log(log_level::error, "this node stays, since it has the last copy of these chains: " + needed +
+  at.log(log_level::error, "this node stays, since it has the last copy of these shards: " + needed +
                                ". Start their other nodes, wait longer, or leave by force");
   complete(errc::last_copy, at);
   *this = {};

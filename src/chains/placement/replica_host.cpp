@@ -160,7 +160,7 @@ void replica_host::start(std::size_t chain, const table_rows& table, step& at) {
   replicas_[chain] = {};
   const bool begins = is_founder && replication::begins_empty_chain(table.view_of(chain));
   at.act(action::start_replica{chain, begins ? founding_incarnation : drawn, table.cluster.copies, at_});
-  if (is_new) at.log(log_level::info, "takes a replica of chain " + std::to_string(chain));
+  if (is_new) at.log(log_level::info, "takes a replica of shard " + std::to_string(chain));
 }
 
 bool replica_host::should_withdraw(const hosted& own, const situation& now, step& at) {
@@ -250,7 +250,7 @@ void replica_host::tend_outsider(hosted& own, const situation& now, table_copy& 
   own.is_erased = true;
   at.act(action::erase_replica{now.chain, at.settings.stores_objects});
   at.log(log_level::info,
-         "deletes its replica of chain " + std::to_string(now.chain) + ", which has moved to other nodes");
+         "deletes its replica of shard " + std::to_string(now.chain) + ", which has moved to other nodes");
 }
 
 void replica_host::set_retired(hosted& own, std::size_t chain, bool retires, step& at) {

@@ -121,7 +121,7 @@ std::optional<rebuild_objection> rebuild_call::find_rival(const census& found, c
                                                           const node_id& self) const {
   using enum rebuild_objection::retry;
   if (lost_table_ != 0 && found.silent.empty() && found.newest_identity() != lost_table_)
-    return {{errc::already_running, "another rebuild has replaced the table meanwhile", never}};
+    return {{errc::already_running, "another rebuild has replaced the placement table meanwhile", never}};
   const node_id* rival = nullptr;
   std::uint64_t highest = 0;
   for (const auto& [id, node] : found.nodes) {
@@ -139,7 +139,7 @@ rebuild_objection rebuild_call::commit(const census& found, const rebuild_plan& 
   lost_table_ = found.newest_identity();
   if (!std::ranges::all_of(found.nodes, [](const auto& each) { return each.second.has_halted; }) &&
       !mutant(chains_mutation::rebuilds_unfenced))
-    return {errc::timed_out, "not all nodes have stopped their chains"};
+    return {errc::timed_out, "not all nodes have stopped their shards"};
   if (!found.table) {
     if ((at.facts.root.is_lost || at.facts.root.is_divided) && at.now() >= revives_at_) {
       revives_at_ = at.now() + revival_interval;
@@ -149,7 +149,7 @@ rebuild_objection rebuild_call::commit(const census& found, const rebuild_plan& 
   }
   written_ = plan;
   writing_ = at.write(commit_of(plan, found, *found.table), census_timeout);
-  return {errc::timed_out, "the table of views has not accepted the new rows" + write_problem_};
+  return {errc::timed_out, "the placement table has not accepted the new rows" + write_problem_};
 }
 
 std::optional<rebuild_objection> rebuild_call::await_chains(const census& found, const host_list& hosts, step& at) {
@@ -169,7 +169,7 @@ std::optional<rebuild_objection> rebuild_call::await_chains(const census& found,
 void rebuild_call::fail(step& at) {
   const char* const outcome = written_ ? ". The rebuild may still finish: see `artillery status`"
                               : lost_table_ != 0
-                                  ? ". No data was changed, but the chains stay stopped until a rebuild succeeds"
+                                  ? ". No data was changed, but the shards stay stopped until a rebuild succeeds"
                                   : ". Nothing was changed";
   end(written_ ? errc::outcome_unknown : waits_for_.error, {.problem = waits_for_.text + outcome}, at);
 }

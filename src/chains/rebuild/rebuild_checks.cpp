@@ -19,39 +19,40 @@ bool is_of_cluster(std::uint64_t table, std::uint64_t newest) noexcept {
 std::optional<rebuild_objection> objection_to_table(const census& found, const settings& own) {
   if (!found.table && own.has_root) return std::nullopt;
   if (!found.table)
-    return {{errc::timed_out,
-             "the table of views does not answer: " + found.table_problem + ". Start etcd first, even if it is empty"}};
+    return {{errc::timed_out, "the placement table does not answer: " + found.table_problem +
+                                  ". Start etcd first, even if it is empty"}};
   const cluster_row& cluster = found.table->cluster;
   if (!found.table->unreadable.empty())
     return {
         {errc::table_mismatch,
-         "the table of views has rows of a later release or another program. Upgrade this node, or use an empty table",
+         "the placement table has rows of a later release or another program. Upgrade this node, or use an empty table",
          retry::never}};
   if (is_of_cluster(cluster.id, found.newest_identity()) && (cluster.id == 0 || cluster.count == own.count))
     return std::nullopt;
   return {
       {errc::table_mismatch,
-       "the table of views belongs to another cluster. Restart the nodes with their own table, or with an empty one",
+       "the placement table belongs to another cluster. Restart the nodes with their own table, or with an empty one",
        retry::never}};
 }
 
 std::optional<rebuild_objection> objection_to_node(const inventory& node, const std::string& name, const census& found,
                                                    const settings& own) {
   if (!found.table && node.seen)
-    return {{errc::table_mismatch, "the root answers " + name +
-                                       ", but not this node. Repair the network, or rebuild the table at that node"}};
+    return {{errc::table_mismatch,
+             "the root answers " + name +
+                 ", but not this node. Repair the network, or rebuild the placement table at that node"}};
   // With a root, nodes join the one that has the rebuilt table.
   if (!own.has_root && found.table && node.seen != seen_table{found.table->cluster.id, found.source}) {
     return {{errc::table_mismatch,
-             name + (node.seen ? " reads another table of views than this node" : " cannot read the table of views") +
+             name + (node.seen ? " reads another placement table than this node" : " cannot read the placement table") +
                  ". Give all nodes the same authority and prefix, and check their network"}};
   }
   for (const auto& [chain, copy] : node.copies) {
-    const std::string subject = "the replica of chain " + std::to_string(chain) + " at " + name;
+    const std::string subject = "the replica of shard " + std::to_string(chain) + " at " + name;
     if (copy.has_failed) {
       return {{errc::last_copy, subject +
                                     " cannot be read, and may be the most complete copy. Repair it, or restart that "
-                                    "node without its folder chains/" +
+                                    "node without its directory chains/" +
                                     std::to_string(chain)}};
     }
     if (!copy.is_read)
@@ -64,7 +65,8 @@ std::optional<rebuild_objection> objection_to_new_root(const rebuild_options& ho
   const detail::root_state& root = at.facts.root;
   if (!at.settings.hosts_replicas)
     return {{errc::not_serving,
-             "the root does not answer, and a node with `expect` 0 cannot hold it. Rebuild the table at another node"}};
+             "the root does not answer, and a node with `expect` 0 cannot hold it. Rebuild the placement table at "
+             "another node"}};
   if (!root.is_lost && !root.is_divided)
     return {{errc::timed_out,
              "the root does not answer, but its voters and a replica are present. Wait for it, or see their status"}};
@@ -147,11 +149,11 @@ std::optional<rebuild_objection> objection_to_loss(const census& found, const re
     return std::nullopt;
   if (are_joining || !table.sources.empty())
     return {{errc::already_running,
-             "the table of views has been rebuilt, and the nodes are joining it. Wait for them, or see the status of "
+             "the placement table has been rebuilt, and the nodes are joining it. Wait for them, or see the status of "
              "each node that does not join",
              retry::never}};
   return {{errc::chain_in_use,
-           "the table of views is intact: it answers, and no node has stopped its chains. For other problems, see "
+           "the placement table is intact: it answers, and no node has stopped its shards. For other problems, see "
            "`artillery status`",
            retry::never}};
 }

@@ -89,7 +89,8 @@ void warn_of_branches(const census& found, const table_rows& table, const host_l
         (lists(table.view_of(chain), id) ? listed : dropped).insert(id);
     }
     if (listed.empty() || dropped.empty()) continue;
-    into.warnings.push_back("chain " + std::to_string(chain) + " may have writes from before the table went back at " +
+    into.warnings.push_back("shard " + std::to_string(chain) +
+                            " may have writes from before the placement table went back at " +
                             name_nodes(dropped, hosts) + ", and other writes since at " + name_nodes(listed, hosts) +
                             ". One side is set aside. To choose it, stop its nodes until the rebuild has finished");
   }
@@ -105,9 +106,9 @@ void warn_of_chains(std::size_t copies, rebuild_report& into) {
   }
   if (!lacking.empty())
     into.warnings.push_back("fewer than " + std::to_string(copies) +
-                            " copies of these chains were found, so they may lack acknowledged writes: " + lacking);
+                            " copies of these shards were found, so they may lack acknowledged writes: " + lacking);
   if (!empty.empty())
-    into.warnings.push_back("no running node has data of these chains, so they begin empty: " + empty);
+    into.warnings.push_back("no running node has data of these shards, so they begin empty: " + empty);
 }
 
 }  // namespace
@@ -128,7 +129,7 @@ rebuild_plan plan_rebuild(const census& found, const table_rows& former, const h
     if (copies == 0) {
       const auto emptiest = std::ranges::min_element(loads, {}, [](const auto& each) { return each.second.replicas; });
       if (emptiest == loads.end() || ++emptiest->second.replicas > replicas_per_node_max)
-        return {.report = {.problem = "too few nodes run to hold all chains. Start more nodes"}};
+        return {.report = {.problem = "too few nodes run to hold all shards. Start more nodes"}};
       source.nodes = {emptiest->first};
     }
     const node_id& holder = source.nodes.front();

@@ -16,7 +16,7 @@ namespace artillery::chains {
 
 namespace {
 
-constexpr const char* nothing_erased = ". This node has stopped its chains, and nothing was erased. ";
+constexpr const char* nothing_erased = ". This node has stopped its shards, and nothing was deleted. ";
 
 bool is_dropped_in(const replication::view& view, const replication::replica_id& who) {
   return !is_replica(view, who) && std::ranges::find(view.readers, who) != view.readers.end();
@@ -45,7 +45,7 @@ bool has_committed_in_lost_view(std::size_t chain, const replication::replica_st
 
 std::string explain_lost_view(const rollback_proof& proof, const std::string& holder) {
   return lost_table(
-      "the table of views went back in time: it has lost a view of chain " + std::to_string(proof.chain) +
+      "the placement table went back in time: it has lost a view of shard " + std::to_string(proof.chain) +
       " with the epoch " + std::to_string(proof.epoch) +
       (proof.incarnation == 0 ? ", which " + holder + " has seen" : ", in which " + holder + " has stored writes"));
 }
@@ -83,19 +83,19 @@ bool table_guard::note_proofs(const host_list& hosts, const step& at) {
 
 std::string table_guard::check(request_id request, const table_rows& rows, std::uint64_t source, const step& at) {
   if (!rows.unreadable.empty()) {
-    return "the row " + replication::text_of_key(rows.unreadable) + " of the table of views cannot be read" +
+    return "the row " + replication::text_of_key(rows.unreadable) + " of the placement table cannot be read" +
            nothing_erased + "If a later release has written it, upgrade this node. No other program may write there";
   }
   if (std::string other = find_other_table(request, rows.cluster, source, at); !other.empty()) return other;
   cluster_.raise(rows.cluster.id, at);
   if (mutant(chains_mutation::ignores_rollback)) return {};
   if (lacks_write(request, rows, at))
-    return lost_table("the table of views went back in time: it lacks a change that this node has read");
+    return lost_table("the placement table went back in time: it lacks a change that this node has read");
   for (const auto& [chain, row] : rows.views) {
     mark<std::uint64_t>& epoch = epochs_[chain];
     if (epoch.is_missed_by(row.view.epoch, request)) {
-      return lost_table("the table of views went back in time: it has the epoch " + std::to_string(row.view.epoch) +
-                        " for chain " + std::to_string(chain) + ", but this node has seen " +
+      return lost_table("the placement table went back in time: it has the epoch " + std::to_string(row.view.epoch) +
+                        " for shard " + std::to_string(chain) + ", but this node has seen " +
                         std::to_string(epoch.value));
     }
     epoch.raise(row.view.epoch, at);
@@ -159,7 +159,7 @@ std::string table_guard::check_whole(request_id request, const table_rows& rows,
   if (rows.cluster.id == 0 || rows.cluster.backup != 0) return {};
   for (const std::size_t chain : stored) {
     if (rows.views.contains(chain)) continue;
-    return lost_table("the table of views went back in time: it lacks chain " + std::to_string(chain) +
+    return lost_table("the placement table went back in time: it lacks shard " + std::to_string(chain) +
                       ", of which this node has a replica");
   }
   return {};
@@ -173,12 +173,12 @@ std::string table_guard::find_other_table(request_id request, const cluster_row&
                                           const step& at) const {
   if (found.id == 0)
     return cluster_.is_missed_by(0, request)
-               ? lost_table("the table of views is empty, but this node was part of a cluster")
+               ? lost_table("the placement table is empty, but this node was part of a cluster")
                : "";
   if (cluster_.value != 0 && found.id != cluster_.value)
-    return lost_table("the table of views is that of another cluster than this node was part of");
+    return lost_table("the placement table is that of another cluster than this node was part of");
   if (found.count != at.settings.count) {
-    return "the cluster has " + std::to_string(found.count) + " chains, but this node is configured for " +
+    return "the cluster has " + std::to_string(found.count) + " shards, but this node is configured for " +
            std::to_string(at.settings.count) + nothing_erased + "Restart it with the cluster's number";
   }
   if (backup_ != 0 && found.backup != backup_) {
@@ -188,7 +188,7 @@ std::string table_guard::find_other_table(request_id request, const cluster_row&
            "start with an empty directory";
   }
   if (found.source != source)
-    return lost_table("the table of views was restored or copied to another etcd cluster, so it may lack changes");
+    return lost_table("the placement table was restored or copied to another etcd cluster, so it may lack changes");
   return {};
 }
 

@@ -273,7 +273,7 @@ void beacon::state::after_input(time_point now) {
       !std::exchange(is_full_list_logged_, true))
     log(log_level::warning,
         "services are missing, since more are announced than a beacon lists: see the limits in "
-        "docs/reference/discovery.md");
+        "docs/embedding/discovery.md");
   const std::lock_guard lock{figures_mutex};
   published = fresh;
   foreign_seen = foreign_.present(now);

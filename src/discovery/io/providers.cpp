@@ -39,7 +39,7 @@ private:
 void providers::log_failure(const provider& at, std::string_view why) const {
   if (log_)
     log_(log_level::error, "discovery",
-         "the provider " + std::string{at.name()} + " failed, and goes on: " + std::string{why});
+         "the provider " + std::string{at.name()} + " failed, and continues: " + std::string{why});
 }
 
 template <class Function>

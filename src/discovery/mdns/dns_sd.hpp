@@ -9,7 +9,7 @@
 #include "artillery/discovery/types.hpp"
 #include "base/dns/dns_message.hpp"
 
-// Translates between services and DNS-SD (RFC 6763). docs/reference/discovery-providers.md describes the names.
+// Translates between services and DNS-SD (RFC 6763). artillery/discovery/mdns.hpp describes the names.
 
 namespace artillery::discovery {
 

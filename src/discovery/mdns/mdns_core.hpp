@@ -32,7 +32,7 @@ struct mdns_counters {
   friend bool operator==(const mdns_counters&, const mdns_counters&) = default;
 };
 
-/// Multicast DNS and DNS-SD as a value: one node on all its links (docs/reference/discovery-providers.md). The
+/// Multicast DNS and DNS-SD as a value: one node on all its links (artillery/discovery/mdns.hpp). The
 /// connection number of a datagram is the index of its interface.
 class mdns_core {
 public:

@@ -29,7 +29,7 @@ public:
     goal_ = 0;
     if (window.weight != 0) retries_until_ = step.now + report_delay_max;
     if (step.now >= retries_until_) return outcome;
-    return {errc::busy, "the store or the memory budget of a replica is full. Erase objects, or raise that limit"};
+    return {errc::busy, "the store or the memory budget of a replica is full. Delete keys, or raise that limit"};
   }
 
   /// Returns the weight to which the window should shrink now. Large entries, other writers or a restart can leave a

@@ -27,7 +27,7 @@ std::string explain_begun_log(const window_bounds& bounds) {
 
 log_ending stopped_adoption(std::error_code error, const std::string& cause) {
   return {error, "the adoption has stopped: " + cause +
-                     ". Nothing was erased. Remove the cause, and start this node as before"};
+                     ". Nothing was deleted. Remove the cause, and start this node as before"};
 }
 
 bool has_snapshot_at(const position& at, const local_log& log) noexcept {

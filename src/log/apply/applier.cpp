@@ -125,12 +125,12 @@ void applier::note_verdict(std::uint64_t index, local_log& log) {
   outvoted_at_ = index;
   was_emptied_ = false;
   log.distrust_snapshot();
-  failure_ = "after entry " + std::to_string(index) +
-             ", this state machine differs from that of most replicas, so this node serves nothing. Nothing was "
-             "erased. Check its data and its disk, that apply is deterministic, and that a changed digest has a new "
-             "digest_version. Then start this node with an empty state machine: it loads a snapshot of another node. "
-             "If you have corrected its state or its digest instead, stop it and remove the file "
-             "'chain/machine/diverged' in the node's directory";
+  failure_ =
+      "after entry " + std::to_string(index) +
+      ", this state machine differs from that of most replicas, so this node serves nothing. Nothing was deleted. "
+      "Check its data and its disk, that apply is deterministic, and that a changed digest has a new digest_version. "
+      "Then start this node with an empty state machine: it loads a snapshot of another node. If you have corrected "
+      "its state or its digest instead, stop it and remove the file 'chain/machine/diverged' in the node's directory";
 }
 
 bool applier::should_load(const local_log& log) const noexcept {

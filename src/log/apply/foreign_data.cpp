@@ -7,17 +7,16 @@ namespace artillery::replication::machines {
 namespace {
 
 constexpr const char* drop_data_and_files =
-    "move the state machine's data and the node's folder 'chain/machine' away (but keep a folder that was restored "
-    "from this chain's backup)";
+    "move the state machine's data and the node's subdirectory 'chain/machine' away (but keep a directory that was "
+    "restored from this chain's backup)";
 
 /// `steps`: what must go before the node can join. The log's files may be the only copy of the chain's data.
 log_ending refuse_foreign(const std::string& cause, const char* steps = drop_data_and_files) {
-  return {errc::foreign_data,
-          cause +
-              ". Nothing was erased. To continue with this state machine's data, for example as the only copy, begin a "
-              "new cluster with empty node directories, and call replicated_log::async_adopt here. To use this chain's "
-              "data instead, " +
-              steps + ", and start the node with an empty state machine, without async_adopt"};
+  return {errc::foreign_data, cause +
+                                  ". Nothing was deleted. To continue with this state machine's data, for example as "
+                                  "the only copy, begin a new cluster with empty node directories, and call "
+                                  "replicated_log::async_adopt here. To use this chain's data instead, " +
+                                  steps + ", and start the node with an empty state machine, without async_adopt"};
 }
 
 std::string machine_has_entries(std::uint64_t index) {
@@ -48,25 +47,24 @@ log_ending unknown_state(std::uint64_t index) {
 }
 
 log_ending unreplicated_data() {
-  return {
-      errc::foreign_data,
-      "the state machine has data, but no marker or index. So that data was never replicated, or is left from an "
-      "unfinished load of a snapshot. Nothing was erased. To use this chain's data, move only the state machine's data "
-      "away, and start the node again. To keep that data instead, it must begin a new cluster: start a node with "
-      "an empty directory, an expect of 1 or more, and log_config::adopt"};
+  return {errc::foreign_data,
+          "the state machine has data, but no marker or index. So that data was never replicated, or is left from an "
+          "unfinished load of a snapshot. Nothing was deleted. To use this chain's data, move only the state machine's "
+          "data away, and start the node again. To keep that data instead, it must begin a new cluster: start a node "
+          "with an empty directory, an expect of 1 or more, and log_config::adopt"};
 }
 
 log_ending unadopted_data(const std::string& cause) {
   return {errc::foreign_data,
           "the state machine's data was never replicated, and was not adopted: " + cause +
-              ". Nothing was erased. To replicate it, begin a new cluster with empty node directories. To use this "
+              ". Nothing was deleted. To replicate it, begin a new cluster with empty node directories. To use this "
               "chain's data instead, move only the state machine's data away, and start the node again"};
 }
 
 log_ending damaged_marker(const std::string& database) {
   return {errc::foreign_data,
           database +
-              " has a marker that is damaged, or of a newer version of artillery. Nothing was erased. Check that open "
+              " has a marker that is damaged, or of a newer version of artillery. Nothing was deleted. Check that open "
               "returns exactly what apply has stored, and check the disk. To load a snapshot of another node, move the "
               "database away, and start the node again"};
 }

@@ -189,7 +189,7 @@ void admit_restored_snapshot(state_machine& machine, files& folder, bool is_guar
   throw job_failure{errc::foreign_data,
                     "this node was restored from a backup, but its state machine already has " +
                         (index == 0 ? "data" : "entries up to " + std::to_string(index)) +
-                        ". Nothing was erased. Move that data away, and start the node with an empty state machine. "
+                        ". Nothing was deleted. Move that data away, and start the node with an empty state machine. "
                         "To continue with that data, call async_adopt in a new cluster with empty node directories" +
                         (is_guarded ? "" : consent)};
 }

@@ -8,7 +8,7 @@
 namespace artillery::replication {
 
 std::string snapshot_writer::folder() {
-  throw std::system_error{std::make_error_code(std::errc::not_supported), "this snapshot_writer offers no folder"};
+  throw std::system_error{std::make_error_code(std::errc::not_supported), "this snapshot_writer offers no directory"};
 }
 
 std::string snapshot_reader::read_text() {

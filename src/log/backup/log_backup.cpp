@@ -94,7 +94,7 @@ backup_group log_export::next_group(const disk_result& result) {
     out.put(backup_of_end);
   }
   bytes content = bytes::copy(group);
-  if (!checked_.take(content)) return refuse_backup("its files are damaged, or do not fit the objects of its replica");
+  if (!checked_.take(content)) return refuse_backup("its files are damaged, or do not fit the keys of its replica");
   return {.content = std::move(content), .is_last = checked_.has_ended()};
 }
 

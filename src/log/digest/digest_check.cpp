@@ -214,7 +214,7 @@ void digest_check::explain() {
   if (worst == nullptr) return problem_.clear();
   problem_ = (worst->index == 0 ? "before the first entry" : "after entry " + std::to_string(worst->index)) +
              ", this state machine differs from that at " + to_string(worst->at);
-  if (is_refused_) problem_ += ", so this node serves nothing. Nothing was erased";
+  if (is_refused_) problem_ += ", so this node serves nothing. Nothing was deleted";
   if (worst->result == outcome::outvoted) {
     problem_ += ", which a majority has outvoted. This node is not affected: see the status of the log there";
   } else if (awaits_adopted_) {

@@ -92,8 +92,9 @@ struct log_threads::workers {
     if (!error) return std::holds_alternative<disk::open>(job) ? open() : on_disk.run_short(job);
     if (error == std::errc::device_or_resource_busy)
       return {errc::directory_in_use,
-              "another replicated_log still uses the folder " + path + ": destroy that one first"};
-    return {error, "the folder " + path + " cannot be opened: " + error.message() + ". Check its disk and its rights"};
+              "another replicated_log still uses the directory " + path + ": destroy that one first"};
+    return {error,
+            "the directory " + path + " cannot be opened: " + error.message() + ". Check its disk and its rights"};
   }
 
   /// Ends the work of `pieces_` and `removals_` at a shutdown.

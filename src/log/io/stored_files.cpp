@@ -62,7 +62,7 @@ backup_group export_stored_files(state_machine* machine, const std::string& scra
   disk_result opened;
   if (!window.is_whole()) {
     std::error_code ignored;
-    if (!std::filesystem::exists(folder, ignored)) return refuse_backup("there is no folder " + folder);
+    if (!std::filesystem::exists(folder, ignored)) return refuse_backup("there is no directory " + folder);
     opened = worker.run(disk::open{});
     if (opened.error) return {opened.error, opened.problem};
     if (opened.stored.outvoted_at != 0) return refuse_backup("its state differs from that of most replicas");

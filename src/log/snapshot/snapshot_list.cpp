@@ -18,7 +18,7 @@ const char* fault_of_name(std::string_view name, std::span<const snapshot_part> 
       std::ranges::partition_point(earlier, [&](const snapshot_part& each) { return each.name < parent; });
   const bool has_parent = found != earlier.end() && found->name == parent && found->is_folder;
   if (!has_parent || own.empty() || own == "." || own == ".." || own.find('\0') != std::string_view::npos)
-    return "is not inside the snapshot's folder";
+    return "is not inside the snapshot's directory";
   return name <= earlier.back().name ? "is repeated or out of order" : nullptr;
 }
 

@@ -56,7 +56,7 @@ void snapshot_output::finish_folder(const snapshot_part& stream, const progress_
   using kind = file_facts::kind;
   const std::string top = root_ + part_names::folder;
   if (folder_.examine(top).what != kind::folder)
-    refuse(top, "is not a folder. Create one at the path that snapshot_writer::folder returns");
+    refuse(top, "is not a directory. Create one at the path that snapshot_writer::folder returns");
   stored_snapshot made{{.at = at_, .size = stream.size, .has_files = true}, root_};
   std::vector<snapshot_part> listed;
   constexpr std::size_t unsynced_files_max = 4096;

@@ -59,7 +59,7 @@ peer_message::kind donor::serve_snapshot(std::uint64_t caller, const peer_messag
   if (has_files_ && request.from.is_of_0_3) {
     if (problem_.empty())
       problem_ = "the node at " + to_string(request.from.self.at) +
-                 " needs a snapshot, but its release 0.3 cannot load one with a folder: upgrade it";
+                 " needs a snapshot, but its release 0.3 cannot load one with a directory: upgrade it";
     problem_until_ = step.now + transfer_contact_time;
     return report;
   }

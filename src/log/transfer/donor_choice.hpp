@@ -14,7 +14,9 @@ struct snapshot_need {
 };
 
 /// Chooses the node that is asked for a snapshot. Snapshots of different nodes differ, so a transfer waits for its
-/// donor for about as long as a new one would take.
+/// donor for about as long as a new one would take. A receiver prefers the node that offers the snapshot of which it
+/// has a part, and then any node with a stored snapshot. It leaves a donor at once if the donor's log has started, and
+/// reports another snapshot or none.
 class donor_choice {
 public:
   /// Call this while no request is in flight. `part`: what has arrived; its size is 0 if there is nothing.

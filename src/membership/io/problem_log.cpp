@@ -43,7 +43,7 @@ void problem_log::log_incomplete(const member_map& map, std::size_t bytes_max, t
   if (!incomplete_.is_news(map.owner, now)) return;
   warn("the map of " + map.name + " (" + to_short_string(map.owner) +
        ") is incomplete here: its newest version does not fit into the " + std::to_string(bytes_max) +
-       " bytes for all maps. Raise maps_bytes_max (artillery agent --state-memory-max), or erase keys");
+       " bytes for all maps. Raise maps_bytes_max (artillery agent --state-memory-max), or delete keys");
 }
 
 void problem_log::log_silent_seed(const endpoint& at, const std::string& seed, time_point now) {

@@ -30,8 +30,8 @@ std::string progress_of(const replication::replica_status& here, const node_id& 
       outlook =
           " (about " + std::to_string(std::chrono::ceil<std::chrono::seconds>(*one.remaining).count()) + " s left)";
     if (one.slows_writes) outlook += ", and the chain slows its writers for it";
-    if (!one.has_checkpoint) return " has " + std::to_string(one.copied) + " % of the objects" + outlook;
-    return one.lag == 0 ? " has all objects" : " lacks " + std::to_string(one.lag) + " writes" + outlook;
+    if (!one.has_checkpoint) return " has " + std::to_string(one.copied) + " % of the data" + outlook;
+    return one.lag == 0 ? " has all data" : " lacks " + std::to_string(one.lag) + " writes" + outlook;
   }
   const auto is_it = [&](const replication::replica_id& each) { return each.node == who; };
   if (here.view.storage != replication::storage_mode::memory &&
@@ -44,7 +44,7 @@ std::string progress_of(const replication::replica_status& here, const node_id& 
 
 std::string caveat_for_root(const node_settings& settings) {
   if (settings.chains == 0) return {};
-  return ". But this is only about the root, and the directories also hold the data chains. If these have data, " +
+  return ". But this is only about the root, and the directories also hold the shards. If these have data, " +
          std::string{rebuild_advice};
 }
 
@@ -86,8 +86,8 @@ std::string explain_foreign_log(const std::string& directory) {
 
 std::string explain_ignored_disk(const std::string& directory) {
   return "the directory " + directory +
-         " holds objects, but `store_objects` is false, so this node would serve without them; no data was changed. "
-         "Set it to true (artillery agent: leave out --in-memory). If nobody needs the objects, use a new directory";
+         " holds data, but `store_objects` is false, so this node would serve without them; no data was changed. Set "
+         "it to true (artillery agent: leave out --in-memory). If nobody needs this data, use a new directory";
 }
 
 std::string explain_other_chain(const std::string& names) {
@@ -105,8 +105,8 @@ std::string explain_left_chain(const std::string& names) {
 
 std::string explain_rolled_back_votes() {
   return "the chain's voters have forgotten the view of this node: a voter's directory was replaced by an older copy. "
-         "To go on with what they know, stop all nodes and start them again. A node with later writes on its "
-         "disk then sets them aside, and raises an alarm";
+         "To continue with what they know, stop all nodes and start them again. A node with later writes on its disk "
+         "then sets them aside, and raises an alarm";
 }
 
 std::string explain_former_cluster(const std::string& name) {
@@ -165,10 +165,10 @@ std::string explain_silent_voters(const node_step& step) {
 // --- lost data, and forced chains ---
 
 std::string explain_unused_log(const std::string& folder) {
-  return "this node does not use the objects in " + folder +
+  return "this node does not use the data in " + folder +
          ", which it stored with another `expect` or `store_objects` (artillery agent --expect, --in-memory). To use "
-         "them, back that folder up: artillery backup FILE --dir FOLDER. If nobody needs them, "
-         "remove it before the next start";
+         "it, back that directory up: artillery backup FILE --dir DIR. If nobody needs it, remove it before the next "
+         "start";
 }
 
 std::string describe_copies(const std::vector<node_id>& with_copy, const std::vector<node_id>& silent,
@@ -201,7 +201,7 @@ std::string explain_lost_data(const lost_copies& lost, const std::string& copies
   if (step.settings.chains != 0)
     return text + ". This chain is the root, which cannot be restarted alone. If its data is lost for good, " +
            std::string{rebuild_advice};
-  if (!is_on_disk) text += ". The chain begins again by itself, empty, once all its nodes run and none has a copy";
+  if (!is_on_disk) text += ". The chain begins again automatically, empty, once all its nodes run and none has a copy";
   text +=
       ". To begin again now, run `artillery recover` at one node (in a program: node::async_recover)"
       ", or start all nodes with empty directories (and empty state machines, if any; to "

@@ -51,19 +51,18 @@ inline constexpr std::string_view earlier_vote_advice =
 inline constexpr std::string_view restore_advice =
     ". Nodes that have used the earlier chain do not count: stop all of those, then empty their directories";
 inline constexpr std::string_view missing_log_notice =
-    "the directory of this node was used before, but has no log, so the node has begun without objects. If it had "
-    "any, stop it, and put back the folder `chain`, or restore a backup";
+    "the directory of this node was used before, but has no log, so the node has begun without data. If it had any, "
+    "stop it, and put back the subdirectory `chain`, or restore a backup";
 inline constexpr std::string_view damaged_log_notice =
-    "the stored objects of this node were damaged, and moved to a folder `damaged-…` of its directory. The log names "
-    "the damage. Keep that folder until the chain serves with all its data";
+    "the stored data of this node was damaged, and moved to a subdirectory `damaged-…`. The log names the damage. Keep "
+    "that directory until the chain serves with all its data";
 [[nodiscard]] std::string explain_unused_log(const std::string& folder);
 
 /// How data gets into a chain with another number of chains.
 inline constexpr std::string_view move_data_advice =
     "stop the writers, run `artillery backup FILE` at a node that serves the data, and stop all nodes. Then run "
-    "`artillery restore FILE --dir NEW` for one node (with --chains, if any), and start that node first. Give all "
-    "nodes "
-    "the new settings, and the others new directories (and all empty state machines, if any)";
+    "`artillery restore FILE --dir NEW` for one node (with --shards, if any), and start that node first. Give all "
+    "nodes the new settings, and the others new directories (and all empty state machines, if any)";
 /// `holders` names the members with data.
 [[nodiscard]] std::string explain_data_holders(const std::string& holders);
 /// `holder` is a lone node that this node could join.
@@ -72,7 +71,7 @@ inline constexpr std::string_view move_data_advice =
 [[nodiscard]] std::string explain_foreign_log(const std::string& directory);
 [[nodiscard]] std::string explain_ignored_disk(const std::string& directory);
 inline constexpr std::string_view empty_return_notice =
-    "all nodes of the chain have restarted, and its objects were only in memory. The chain begins again, empty";
+    "all nodes of the chain have restarted, and its data was only in memory. The chain begins again, empty";
 /// Names the nodes that have an older copy, and those that have not said whether they do. For `explain_lost_data`.
 [[nodiscard]] std::string describe_copies(const std::vector<node_id>& with_copy, const std::vector<node_id>& silent,
                                           const chain_lives& lives);

@@ -156,7 +156,7 @@ std::optional<finding> find_private_chain(const chain_lives& lives) {
   }
   return make_finding(
       finding_code::private_chain, lives.own(),
-      "this node has a private chain (it began with `expect` 1, the default). It shares no objects or locks with " +
+      "this node has a private chain (it began with `expect` 1, the default). It shares no keys or locks with " +
           names + ", so two nodes can hold the same lock at once",
       "Choose the node whose data you keep. Start the others with new directories and `expect` N of 2 or more "
       "(artillery agent --expect), and run `artillery resize N` at that node. Or set `expect` 0 at all but one. "

@@ -97,7 +97,7 @@ std::string diagnosis::remark_of(const procedure_results& found, const node_step
   if (state_ == chain_state::waiting && step.facts.has_seeds && step.lives.others().empty())
     return bootstrap.remark() + "; none of this node's seeds is a live member: if this lasts, check their addresses";
   if (state_ != chain_state::confirming || !bootstrap.belongs()) return bootstrap.remark();
-  if (found.is_returning) return "the chain begins again, empty: its objects were only in memory";
+  if (found.is_returning) return "the chain begins again, empty: its data was only in memory";
   if (!lost_majority_.empty()) return lost_majority_;
   // After a restart, former voters confirm the chain to each other, but only the present ones know its view.
   if (step.facts.replica.view.epoch == 0 && step.facts.votes.has_served) return explain_missing_voters(step);

@@ -23,14 +23,13 @@ using enum finding_code;
 using enum finding_severity;
 using field = detail::status_field;
 
-constexpr std::string_view start_or_need_no_chain =
-    "Start the missing nodes. If the cluster needs no chain, set `needs_chain` to false (artillery agent --no-chain)";
-
+// tools/site/reference.py reads this table for docs/reference/findings.md, so each remedy is a literal.
 constexpr std::array<finding_kind, detail::finding_codes> kinds{{
     {other, warning, field::none, "Read the cause, and the manual of that release"},
     {not_running, critical, field::chain, "Wait for the start, or see the log of the node"},
     {leaving, notice, field::leave, "Wait, or start a node that can take its data"},
-    {no_chain, critical, field::chain, start_or_need_no_chain},
+    {no_chain, critical, field::chain,
+     "Start the missing nodes. If the cluster needs no chain, set `needs_chain` to false (artillery agent --no-chain)"},
     {chain_conflict, critical, field::chain, "Choose the data to keep, and follow the steps in the cause"},
     {data_lost, critical, field::chain,
      "Start the nodes that held the data. If they are lost, follow the steps in the cause"},
@@ -41,9 +40,9 @@ constexpr std::array<finding_kind, detail::finding_codes> kinds{{
     {head_unreachable, critical, field::write, "Check the network between this node and the replicas"},
     {write_unanswered, critical, field::write, "See the status at the head"},
     {reads_unanswered, critical, field::warnings,
-     "See the status at each replica: it needs a lease from the voters or the table"},
+     "See the status at each replica: it needs a lease from the voters or the placement table"},
     {too_few_replicas, critical, field::warnings,
-     "Start another node, drain the absent ones (with many chains), or lower `replicas_min`"},
+     "Start another node, drain the absent ones (with sharding), or lower `replicas_min`"},
     {single_copy, warning, field::warnings, "Start the other nodes"},
     {copies_missing, warning, field::none, "Start the missing nodes or spare ones, and wait for their copies"},
     {stop_unsafe, notice, field::none, "Wait for `artillery can-stop` before you stop a node"},
@@ -60,13 +59,13 @@ constexpr std::array<finding_kind, detail::finding_codes> kinds{{
     {learner_unreachable, warning, field::warnings, "Open the port, or correct the advertised address"},
     {readmission_delayed, warning, field::warnings, "Wait, or run `artillery chain repair` at the tail"},
     {older_release, warning, field::warnings, "Upgrade that node"},
-    {memory_full, warning, field::warnings, "Erase objects, or raise `store_bytes_max` (artillery agent --memory-max)"},
+    {memory_full, warning, field::warnings, "Delete keys, or raise `store_bytes_max` (artillery agent --memory-max)"},
     {disk_blocked, critical, field::warnings, "Free space, or repair the disk and restart the node"},
-    {store_failing, warning, field::warnings, "Repair the store, or refuse such objects in `store::admits`"},
-    {data_set_aside, critical, field::none, "Rescue the data that you need, and remove its folder"},
-    {data_unused, warning, field::warnings, "Start the node as before, or back that folder up and remove it"},
-    {data_damaged, warning, field::warnings, "Keep that folder until the chain serves with all its data"},
-    {data_missing, warning, field::warnings, "Put the folder back, or restore a backup"},
+    {store_failing, warning, field::warnings, "Repair the store, or refuse such keys in `store::admits`"},
+    {data_set_aside, critical, field::none, "Rescue the data that you need, and remove its directory"},
+    {data_unused, warning, field::warnings, "Start the node as before, or back that directory up and remove it"},
+    {data_damaged, warning, field::warnings, "Keep that directory until the chain serves with all its data"},
+    {data_missing, warning, field::warnings, "Put the directory back, or restore a backup"},
     {private_chain, warning, field::warnings, "Run `artillery resize N`, and give the others `expect` N or 0"},
     {state_machine_failed, critical, field::warnings, "Repair the state machine, and restart its node"},
     {state_machine_stalled, critical, field::warnings, "Check the disk and the state machine of that node"},
@@ -76,7 +75,7 @@ constexpr std::array<finding_kind, detail::finding_codes> kinds{{
     {log_unavailable, critical, field::write, "Repair them: their findings have the causes"},
     {chains_not_formed, critical, field::chain, "Start enough nodes with the same settings"},
     {chain_unavailable, critical, field::chain,
-     "Start the nodes that held it. If its data is lost, restart or restore the chain"},
+     "Start the nodes that held it. If its data is lost, run `artillery recover`, or restore the shard"},
     {table_unavailable, critical, field::chain, "Repair the root or etcd"},
     {table_refuses_writes, critical, field::warnings, "Repair the root or etcd, and stop no node until then"},
     {table_mismatch, critical, field::chain, "Keep all directories, and follow the steps in the cause"},

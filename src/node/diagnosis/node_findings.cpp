@@ -196,7 +196,7 @@ void examine_voter_zones(const examined_node& node, const finding_sink& found) {
   found.add(finding_code::zone_holds_majority,
             "the zone " + std::string{zone} + " has " + std::to_string(roll.count_in(zone, node.chain.voters)) +
                 " of the " + std::to_string(node.chain.voters.size()) + " voters, so its failure would stop " +
-                (node.settings.chains == 0 ? "the chain" : "all chains"),
+                (node.settings.chains == 0 ? "the chain" : "all shards"),
             "Use three or five voters, and start nodes in at least three zones. The votes then move automatically, "
             "unless `replace_voters` is off (--no-replace-voters) or the last resize has named their nodes to keep");
 }
@@ -251,7 +251,7 @@ void examine_drained(const examined_node& node, const finding_sink& found) {
     const voter_roll roll{node.chain, node.facts, node.lives};
     if (!roll.is_dismissed(each)) continue;
     const char* const cause = node.settings.chains != 0 && !roll.is_drained(each)
-                                  ? " was removed from the root, so it gets no vote, and only replicas of data chains"
+                                  ? " was removed from the root, so it gets no vote, and only replicas of shards"
                                   : " is drained or was removed, so it gets no replica and no vote";
     found.about(each).add(finding_code::node_drained, node.lives.name_of(each) + cause,
                           "To admit it again, run `artillery drain " + to_short_string(each) + " --undo`");

@@ -22,11 +22,11 @@ void examine_storage(const examined_replica& own, const peer_lookup& peers, cons
     found.add(finding_code::memory_full,
               std::string{own.chain ? "it" : "the replica here"} + " holds " + std::to_string(here.memory_bytes) +
                   " bytes of keys and values. Writes are refused above " + std::to_string(most) + " bytes",
-              "erase objects, or raise `store_bytes_max` (artillery agent --memory-max)");
+              "delete keys, or raise `store_bytes_max` (artillery agent --memory-max)");
   }
   if (!here.memory_remark.empty())
     found.add(finding_code::memory_full, here.memory_remark,
-              "erase objects, or restart this node with more memory or with an engine on disk (--engine rocksdb; in a "
+              "delete keys, or restart this node with more memory or with an engine on disk (--engine rocksdb; in a "
               "program: node_config::objects)");
   found.add(finding_code::store_failing, here.store_remark);
   // A node is up only after its own chain's replica has read its data.
@@ -85,10 +85,9 @@ void examine_releases(const examined_replica& own, const peer_lookup& peers, con
   if (names.empty()) return;
   const std::string cause = "an older release without storage runs at " + listed(names);
   if (is_in_memory)
-    return found.add(finding_code::older_release, "the chain keeps its objects in memory only, since " + cause,
-                     "Upgrade it: then the chain stores them by itself");
-  found.add(finding_code::older_release,
-            cause + ", so it cannot become a replica of this chain, which stores its objects",
+    return found.add(finding_code::older_release, "the chain keeps its data in memory only, since " + cause,
+                     "Upgrade it: then the chain stores its data automatically");
+  found.add(finding_code::older_release, cause + ", so it cannot become a replica of this chain, which stores its data",
             "upgrade it. To return to that release afterwards, first restart all nodes, one after the other, with "
             "`store_objects` false (artillery agent --in-memory)");
 }
@@ -146,7 +145,7 @@ std::vector<finding> examine_replica(const examined_replica& own, const peer_loo
   std::vector<finding> all;
   const finding_sink found{all, own.node, own.chain};
   const auto subject = [&own] {
-    return "the replica " + (own.chain ? "of chain " + std::to_string(*own.chain) + ' ' : "") + "at this node";
+    return "the replica " + (own.chain ? "of shard " + std::to_string(*own.chain) + ' ' : "") + "at this node";
   };
   for (const std::string& each : own.status.alarms) found.add(finding_code::data_set_aside, each);
   if (own.failure.empty()) {

@@ -28,7 +28,7 @@ void add_data_chains(const data_chains_health& chains, node_status& status) {
   for (finding& each : all) {
     if (each.code != finding_code::data_set_aside || !chains.is_table_rebuilt) continue;
     each.severity = finding_severity::notice;
-    each.remedy = "The table of views was rebuilt, so this data of the root is not needed: remove its folder";
+    each.remedy = "The placement table was rebuilt, so this data of the root is not needed: remove its directory";
   }
   for (const finding& each : chains.findings) {
     if (each.code == finding_code::table_mismatch)

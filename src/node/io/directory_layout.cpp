@@ -205,16 +205,16 @@ std::error_code arrange_directory(const std::string& path, const node_settings& 
 std::string explain_unarranged(const std::string& path, std::error_code error) {
   if (error == std::errc::no_such_file_or_directory && is_broken_link(path + "/alone"))
     return "directory " + path +
-           ": 'alone' is a symbolic link to a missing folder. Mount its disk, or remove the link to start without its "
-           "data";
+           ": 'alone' is a symbolic link to a missing directory. Mount its disk, or remove the link to start without "
+           "its data";
   if (error == std::errc::device_or_resource_busy)
     return "directory " + path +
-           " is in use by another process, or a folder that must be set aside is a mount point. Stop that process, "
-           "or mount the whole directory";
+           " is in use by another process, or a subdirectory that must be set aside is a mount point. Stop that "
+           "process, or mount the whole directory";
   if (error == std::errc::directory_not_empty || error == std::errc::file_exists)
     return "directory " + path +
-           " has the folder 'alone' of an earlier release beside newer data. Move either 'alone' and 'engine-alone', "
-           "or 'chain' and 'engine', out of it";
+           " has the subdirectory 'alone' of an earlier release beside newer data. Move either 'alone' and "
+           "'engine-alone', or 'chain' and 'engine', out of it";
   return "directory " + path + " cannot be prepared: " + explain_disk_error(error) +
          ". No data was deleted, and the next start continues";
 }

@@ -32,17 +32,16 @@ replication::disk_problem find_log(const std::string& directory, std::string& lo
   }
   if (has("chains")) {
     return {errc::invalid_argument, "the directory " + directory +
-                                        " holds many chains; nothing was changed. Back up each "
-                                        "of its folders " +
+                                        " holds shards; nothing was changed. Back up each of its directories " +
                                         in("chains") + "/INDEX"};
   }
   log = directory;
   if (!has("node") && !has("register")) return {};
   return {std::make_error_code(std::errc::no_such_file_or_directory),
           "the directory " + directory +
-              " has parts of a node, but no folder `chain` or `alone` with its data: the node kept no objects on its "
-              "disk, or that folder was lost; nothing was changed. Use the directory of another replica, or an earlier "
-              "backup"};
+              " has parts of a node, but no subdirectory `chain` or `alone` with its data: the node kept no data on "
+              "its disk, or that subdirectory was lost; nothing was changed. Use the directory of another replica, or "
+              "an earlier backup"};
 }
 
 /// Scripts for releases up to 0.3 name the folder `alone`, whose log has moved since.

@@ -122,7 +122,7 @@ void resize_calls::await_chains(call_id id, open_call& call) {
     const bool needs_root = has_root_ && !std::exchange(open.has_awaited_root, false);
     if (!error && pending.empty()) return needs_root ? await_own_chain(id, open) : succeed(id, open);
     if (!error || open.result.reason.empty())
-      open.result.reason = error ? "the table of views does not answer: " + error.message() : pending;
+      open.result.reason = error ? "the placement table does not answer: " + error.message() : pending;
     if (clock::now() >= open.until) return end(id, errc::timed_out);
     open.pause.expires_after(std::min(settled_poll_interval, open.time_left()));
     open.pause.async_wait(on_strand_([next = then(id, &resize_calls::await_chains),

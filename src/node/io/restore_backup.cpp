@@ -15,9 +15,9 @@ namespace {
 replication::disk_problem refusal_of_part(std::uint64_t chain, const std::string& path) {
   const std::size_t count = replication::chain_share::of_number(chain).value_or(replication::chain_share{}).count;
   if (count == 1 && chain != replication::root_chain) return {};
-  return {errc::invalid_argument, path +
-                                      " is the backup of one among many chains; nothing was changed. Restore the "
-                                      "folder with the files of all data chains"};
+  return {
+      errc::invalid_argument,
+      path + " is the backup of one shard; nothing was changed. Restore the directory with the files of all shards"};
 }
 
 }  // namespace

@@ -99,7 +99,7 @@ std::string objection_to_restored_data(const node_config& node) {
   }
   if (objects_path_of(node).empty()) {
     return "the directory " + node.directory +
-           " holds a restored backup, but this node keeps no objects on its disk: set `expect` to at least 1, and "
+           " holds a restored backup, but this node keeps no data on its disk: set `expect` to at least 1, and "
            "`store_objects` to true (artillery agent: leave out --in-memory)";
   }
   return {};

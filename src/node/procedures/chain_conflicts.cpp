@@ -123,9 +123,9 @@ std::optional<chain_conflict> find_chain_conflict(const replica_table& table, co
   }
   explanation +=
       ", and each has data of its own. After a recovery, this ends within seconds, unless nodes run release 0.4 or "
-      "older. Other causes: the nodes could not reach each other at the bootstrap, or began as lone nodes. If it "
-      "lasts, keep the chain whose data you need, stop the nodes of the other one, and start them "
-      "again with no directory or an empty one. To keep their data, first run `artillery backup FILE --dir DIRECTORY`";
+      "older. Other causes: the nodes could not reach each other at the bootstrap, or began as single-node clusters. "
+      "If it lasts, keep the chain whose data you need, stop the nodes of the other one, and start them again with no "
+      "directory or an empty one. To keep their data, first run `artillery backup FILE --dir DIRECTORY`";
   return chain_conflict{chain_conflict::reason::two_chains,
                         table.present_nodes([](const node_run& one) { return one.genesis != 0; }),
                         std::move(explanation)};

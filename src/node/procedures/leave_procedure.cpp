@@ -173,7 +173,7 @@ void leave_procedure::decide(request& own, node_step& step) {
   if (!resign(own, step)) return;
   const bool needs_drop = step.is_chain_replica() && !verdict->holders.empty();
   const bool is_withdrawn = (!needs_drop && !waits) || withdraw(own, step);
-  if (!waits && !is_withdrawn) report_wait(own, "waiting until the chain goes on without this node", false, step);
+  if (!waits && !is_withdrawn) report_wait(own, "waiting until the chain continues without this node", false, step);
   if (waits || !is_withdrawn) return;
   if (is_last_copy && !verdict->is_safe()) {
     if (verdict->lacks == shortfall::copy && step.is_chain_replica() && step.facts.replica.last > 0)

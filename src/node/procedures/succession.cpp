@@ -81,7 +81,7 @@ bool succession_files::update(const lineage& known, std::uint64_t next, node_ste
   const bool has_lineage = stored_.known == known || (is_first(stored_.known) && is_first(known));
   if (storing_ || (has_lineage && stored_.next == next)) return !storing_;
   if (error_ && !retries_at_) {
-    step.log(log_level::error, "the folder 'register' cannot be written: " + error_.message() +
+    step.log(log_level::error, "the directory 'register' cannot be written: " + error_.message() +
                                    ". Repair the disk or free space, so that this node can change its chain");
     retries_at_ = step.now + successor_store_interval;
   }
@@ -142,7 +142,7 @@ void succession::begin_anew(const lineage& known) {
 void succession::follow_root(node_step& step, std::uint64_t own, std::uint64_t table) {
   const std::set<std::uint64_t> roots = roots_of_rebuilt_table(step, table);
   if (roots.empty() || roots.contains(own)) return;
-  step.log(log_level::warning, "the table of views was rebuilt in another root, so this node joins that root");
+  step.log(log_level::warning, "the placement table was rebuilt in another root, so this node joins that root");
   next_ = *roots.begin();
 }
 

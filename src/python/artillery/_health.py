@@ -1,4 +1,4 @@
-"""The findings of a node. docs/operating/troubleshooting.md lists their codes."""
+"""The findings of a node. docs/reference/findings.md lists their codes."""
 
 import enum
 from dataclasses import dataclass

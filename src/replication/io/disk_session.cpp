@@ -107,7 +107,7 @@ bool disk_session::expire(time_point now) {
   publish_figures();
   if (!remark_.empty() || !meter_.begins_to_hang(hangs_after_)) return false;
   set_remark("the disk hangs: for " + seconds_of(hangs_after_) + " it has not finished a write to " + directory_ +
-             ". Check the disk. The other replicas go on without this one until it works again");
+             ". Check the disk. The other replicas continue without this one until it works again");
   log_(log_level::warning, remark_);
   return true;
 }
@@ -139,24 +139,23 @@ std::optional<event::kind> disk_session::note_space(bool is_lacking, const std::
   std::string text;
   if (is_lacking && !engine_error.empty()) {
     text = "the disk of the storage engine is full: " + engine_error +
-           ". Free space there (df). Until then, the chain goes on without this replica if it can, or refuses writes "
+           ". Free space there (df). Until then, the chain continues without this replica if it can, or refuses writes "
            "that add data";
   } else if (is_lacking && usage().is_blocked) {
     text = "the disk of " + directory_ +
-           " is full, and the log's reserve is used up. Free space there (df), or inodes (df -i), or raise this "
-           "user's quota. Until then, the chain goes on without this replica if it can. Otherwise erasures wait, too";
+           " is full, and the log's reserve is used up. Free space there (df), or inodes (df -i), or raise this user's "
+           "quota. Until then, the chain continues without this replica if it can. Otherwise deletes wait, too";
   } else if (is_lacking) {
     text = "the disk of " + directory_ + " is full: " + std::to_string(usage().free >> 20U) +
-           " MiB were left, and a node keeps room to compact its largest log, engine or state machine. Erase "
-           "objects, free space there (df), or enlarge the disk. Until then, the chain goes on without this replica "
-           "if it can, or refuses writes that add data. A replica that joins also needs room for the writes during its "
-           "copy. Otherwise the copy starts over: make room, or write less until it has joined";
+           " MiB were left, and a node keeps room to compact its largest log, engine or state machine. Delete keys or "
+           "add space. Until then, the chain continues without this replica if it can, or refuses writes that add "
+           "data. A replica that joins also needs room for the writes during its copy";
   }
   {
     const std::lock_guard guard{mutex_};
     space_remark_ = text;
   }
-  log_(log_level::warning, is_lacking ? text : "the disk has space for more objects again");
+  log_(log_level::warning, is_lacking ? text : "the disk has space for more data again");
   return is_lacking ? event::kind::disk_full : event::kind::disk_free;
 }
 

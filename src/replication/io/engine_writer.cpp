@@ -58,7 +58,7 @@ disk_problem load_engine(engine& into, chain_disk& disk, const std::string& wher
   return {};
 } catch (const std::system_error& error) {
   if (!net::is_disk_full(error.code())) throw;
-  return {error.code(), "the storage engine has too little disk space for the objects of the log in " + where +
+  return {error.code(), "the storage engine has too little disk space for the keys of the log in " + where +
                             ". Until they are loaded, both need space. The log is unchanged: free space or enlarge "
                             "the disk, and start the node again"};
 }
@@ -70,8 +70,7 @@ disk_problem engine_writer::join(chain_disk& disk, const dry_store& of_log, cons
   const chain_disk::contents& found = disk.found();
   if (buffer_ == nullptr) {
     if (!found.data.in_engine) return {};
-    return {errc::foreign_data, "the log in " + where +
-                                    " belongs to a replica whose objects are in a storage engine. " +
+    return {errc::foreign_data, "the log in " + where + " belongs to a replica whose data is in a storage engine. " +
                                     "Start it with that engine"};
   }
   try {
@@ -83,7 +82,7 @@ disk_problem engine_writer::join(chain_disk& disk, const dry_store& of_log, cons
         is_new || (found.data.base.seq != 0 && !found.data.in_engine && !of_log.has_seen_first_object());
     if (must_be_empty && has.seq == 0 && !buffer_->behind().read_range({}, 1).empty()) {
       return {errc::foreign_data,
-              "the storage engine has objects that do not belong to a log in " + where +
+              "the storage engine has keys that do not belong to a log in " + where +
                   "; nothing was changed. Start with an empty engine, and write existing data through the chain"};
     }
     if (is_new && has.seq != 0) {

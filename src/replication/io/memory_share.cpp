@@ -14,7 +14,7 @@ bool memory_share::update(const store_usage& usage) noexcept {
 std::string memory_share::remark() const {
   if (budget_ == nullptr || !is_nearly_full()) return {};
   const memory_limits& limits = budget_->limits();
-  return "the objects of this node take " + std::to_string(budget_->used()) +
+  return "the keys and values of this node take " + std::to_string(budget_->used()) +
          " bytes of memory. Writes that add data are refused above " + std::to_string(limits.objects_bytes_max) +
          " bytes, which follows from its memory limit (" + limits.source + ")";
 }

@@ -796,9 +796,10 @@ void replica_driver::check_alarms(time_point now) {
 
 /// Nothing is tried again on files that could not be synced: a later sync could succeed without the data.
 void replica_driver::disk_failed(const disk_problem& problem) {
-  disk_troubled(event::kind::disk_failed, problem.explanation +
-                                              ". This replica has ended, and the others of the chain go on. Restart "
-                                              "this process when the disk works");
+  disk_troubled(
+      event::kind::disk_failed,
+      problem.explanation +
+          ". This replica has ended, and the others of the chain continue. Restart this process when the disk works");
   stop(problem.code);
 }
 

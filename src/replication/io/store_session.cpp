@@ -73,7 +73,7 @@ void store_session::count_memory(std::size_t expiring_objects) {
   constexpr std::size_t lifetime_bytes = 200;
   store_usage held = usage();
   if (own_ != nullptr) held.bytes += lifetime_bytes * expiring_objects;
-  if (share_.update(held)) log_(log_level::error, share_.remark() + ". Erase objects, or give the node more memory");
+  if (share_.update(held)) log_(log_level::error, share_.remark() + ". Delete keys, or give the node more memory");
 }
 
 void store_session::add_to(replica_status& status) const {
@@ -116,9 +116,8 @@ void store_session::store_threw(std::string_view call, std::string_view key, std
                 ? "The store is damaged. This replica gets a new copy if an intact one serves. Check the disk, and "
                   "remove the files that the engine sets aside"
                 : "The replica continues: new writes that the store does not accept are refused, and writes that are "
-                  "already "
-                  "in the log stay in memory until the store accepts them. Repair the store, or refuse such objects in "
-                  "store::admits";
+                  "already in the log stay in memory until the store accepts them. Repair the store, or refuse such "
+                  "keys in store::admits";
     log_(log_level::error, std::move(line));
   } catch (const std::exception&) {  // NOLINT(bugprone-empty-catch): no memory for a line; it is counted
   }
@@ -130,7 +129,7 @@ void store_session::memory_changed(bool is_full, std::uint64_t bytes_max) noexce
     const std::string most = std::to_string(bytes_max) + " bytes (store_bytes_max; artillery agent --memory-max)";
     if (!is_full) return log_(log_level::warning, "a tenth of the " + most + " is free again");
     log_(log_level::error, "writes are refused: keys and values would need more than the allowed " + most +
-                               ". Erase objects, or raise the limit at all replicas");
+                               ". Delete keys, or raise the limit at all replicas");
   } catch (const std::exception&) {  // NOLINT(bugprone-empty-catch): no memory for a line; the status has it, too
   }
 }

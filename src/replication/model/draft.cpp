@@ -71,7 +71,7 @@ void draft::set(changed next) {
   }
   if (changes_.size() == transaction::operations_max) {
     throw plan_refused{
-        {errc::too_large, "one write may change at most " + std::to_string(transaction::operations_max) + " objects"}};
+        {errc::too_large, "one write may change at most " + std::to_string(transaction::operations_max) + " keys"}};
   }
   constexpr std::size_t usual_size = 4;
   if (changes_.empty()) changes_.reserve(usual_size);
@@ -93,7 +93,7 @@ void draft::put(const bytes& key, bytes value, const lifetime& lasts, change::ki
     case lifetime::kind::expires: terms.deadline = time() + lasts.time(); break;
     case lifetime::kind::ends_with_session:
       if (open_session(lasts.session()).piece_size != 0)
-        throw plan_refused{{errc::invalid_argument, "objects cannot end with an upload"}};
+        throw plan_refused{{errc::invalid_argument, "keys cannot end with an upload"}};
       terms.session = lasts.session();
       break;
   }
@@ -238,7 +238,7 @@ void draft::finish(record& into) {
   const auto is_put = [](const changed& each) { return each.value.has_value(); };
   const std::size_t size_max = write_size_max(on_.value_size_max);
   if (size > size_max && std::any_of(changes_.begin(), changes_.end(), is_put)) {
-    throw plan_refused{{errc::too_large, "the changed objects have " + std::to_string(size) +
+    throw plan_refused{{errc::too_large, "the changed keys have " + std::to_string(size) +
                                              " bytes of keys and values; the limit is " + std::to_string(size_max)}};
   }
   if (tells_time_ && on_.lifetimes.clock.next_reading_at() <= on_.now)

@@ -198,7 +198,7 @@ objection check_store_admits(const bytes& key, const bytes& value, const store& 
           "the store does not accept entries of " + std::to_string(value.size()) + " bytes: " + error.message()};
 } catch (const store_failure& failure) {
   if (failure.why() != store_failure::kind::full) throw;
-  return {errc::store_full, "the store is full. Erase objects, or raise store_bytes_max"};
+  return {errc::store_full, "the store is full. Delete keys, or raise store_bytes_max"};
 }
 
 void put_epoch_start(std::uint64_t epoch, std::uint64_t first, const store& objects, record& into) {

@@ -10,7 +10,7 @@
 #include "replication/model/request.hpp"
 #include "replication/wire/record.hpp"
 
-// The window of the replicated log as reserved objects (docs/internals/storage-format.md, "Reserved objects").
+// The window of the replicated log as reserved objects (docs/internals/storage-format.md, "Reserved keys").
 
 namespace artillery::replication {
 

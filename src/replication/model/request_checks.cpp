@@ -71,7 +71,7 @@ objection check_key(const bytes& key, const lifetime& lasts) {
   if (is_reserved(key.text())) return invalid("keys with this prefix belong to the library");
   const bool expires = lasts.what() == lifetime::kind::expires;
   if ((expires || lasts.what() == lifetime::kind::ends_with_session) && key.size() > expiring_key_size_max) {
-    return invalid("the key of an object that expires, ends with a session or has a large value has at most " +
+    return invalid("a key that expires, ends with a session or has a large value has at most " +
                    std::to_string(expiring_key_size_max) + " bytes");
   }
   if (!expires || (lasts.time() > duration{0} && lasts.time() <= lifetime::time_max)) return {};

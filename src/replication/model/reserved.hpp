@@ -12,7 +12,7 @@
 #include "artillery/replication/store.hpp"
 #include "artillery/replication/transaction.hpp"
 
-// The objects under `reserved_prefix` (docs/internals/storage-format.md, "Reserved objects"). They are ordinary
+// The objects under `reserved_prefix` (docs/internals/storage-format.md, "Reserved keys"). They are ordinary
 // objects, so every store, disk, backup and older replica keeps them. Their times are those of the chain's clock: see
 // `chain_clock`.
 

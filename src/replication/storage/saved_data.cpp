@@ -43,14 +43,14 @@ std::string aside_alarm(const std::string& path) {
   return "this replica held committed writes that the chain does not have or has on no disk, or an engine whose log "
          "was damaged. It saved its data in " +
          path + " before it took the chain's data. `artillery backup FILE --dir " + shell_word(path) +
-         "` makes a backup of these files. Remove the folder, or move it elsewhere, to end this alarm. If only a disk "
-         "was missing, the folder is removed automatically when this process has joined the chain";
+         "` makes a backup of these files. Remove the directory, or move it elsewhere, to end this alarm. If only a "
+         "disk was missing, the directory is removed automatically when this process has joined the chain";
 }
 
 std::string unconfirmed_warning(const std::string& path) {
   return "the chain continues without the last writes in this replica's log. They are not known to be committed, but "
          "may have been acknowledged just before a power failure. They were saved as the backup " +
-         path + ", which has no other objects. To look at them, run `artillery restore " + shell_word(path) +
+         path + ", which has no other keys. To look at them, run `artillery restore " + shell_word(path) +
          " --dir NEW`, start `artillery agent --cluster OTHER --expect 1 --dir NEW`, and use `artillery scan` there. "
          "Remove the file when you no longer need it";
 }

@@ -29,7 +29,7 @@ public:
     const stored one = checked.fetch(key(turn_++ % size));
     if (is_torn(one))
       return "fetch, called on another thread during `write`, returns a value with another one's checksum";
-    if (one.version < seen_) return "fetch, called on another thread during `write`, returns older objects than before";
+    if (one.version < seen_) return "fetch, called on another thread during `write`, returns older values than before";
     seen_ = one.version;
     return {};
   }

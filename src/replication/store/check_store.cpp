@@ -67,7 +67,7 @@ std::string shown(const std::string& key) {
 }
 
 std::string shown(const stored& one) {
-  if (!one.value) return "no object";
+  if (!one.value) return "no key";
   return std::to_string(one.value->size()) + " bytes, version " + std::to_string(one.version.epoch) + "." +
          std::to_string(one.version.seq) + ", checksum " + std::to_string(one.checksum);
 }
@@ -141,7 +141,7 @@ private:
     try {
       while (used.size() < values) used.push_back(engine_->fetch("k"));
       engine_->write(std::vector<object>{{"k", second}}, second.version);
-      if (!is_same(engine_->fetch("k"), second)) fault("fetch returns an old object while its value is in use");
+      if (!is_same(engine_->fetch("k"), second)) fault("fetch returns an old value while its value is in use");
     } catch (const std::exception& error) {
       fault("an exception while " + std::to_string(used.size()) + " values are in use: " + error.what());
       used.clear();
@@ -196,7 +196,7 @@ private:
       const stored wanted = found == expected_.end() ? stored{} : found->second;
       const stored read = engine_->fetch(key);
       if (!is_same(read, wanted)) {
-        wrong("fetch does not return the object that was written last, with its version and checksum",
+        wrong("fetch does not return the value that was written last, with its version and checksum",
               shown(key) + " should have " + shown(wanted) + ", and has " + shown(read));
       }
     }
@@ -242,12 +242,12 @@ private:
         if (next == expected_.end() || next->first != each.key.text()) {
           return wrong("read_range does not return all keys from `from` on, in ascending order of unsigned bytes");
         }
-        if (!is_same(each.newest, next->second)) wrong("read_range returns another object than `fetch`");
+        if (!is_same(each.newest, next->second)) wrong("read_range returns another value than `fetch`");
         ++next;
       }
       from = std::string{range.back().key.text()} + '\0';
     }
-    if (next != expected_.end()) wrong("read_range returns nothing although there are more objects");
+    if (next != expected_.end()) wrong("read_range returns nothing although there are more keys");
     if (expected_.empty()) return;
     const std::string& first =
         std::next(expected_.begin(), static_cast<std::ptrdiff_t>(random_.below(expected_.size())))->first;
@@ -311,7 +311,7 @@ private:
       return ++seen <= versions_.size();
     });
     if (found != wanted)
-      fault("scan does not return the newest versions of the range in order, with uncommitted erases");
+      fault("scan does not return the newest versions of the range in order, with uncommitted deletes");
   }
 
   /// As a replica does it: in the order of the log, and only the newest version of each object.
@@ -358,7 +358,7 @@ private:
     for (const auto& [key, versions] : versions_) {
       if (const auto value = expected_at(key, committed_)) expected.emplace(key, *value);
     }
-    if (copied != expected) fault("the parts together do not contain all committed objects, or contain others");
+    if (copied != expected) fault("the parts together do not contain all committed keys, or contain others");
   }
 
   store& store_;

@@ -17,7 +17,7 @@ inline constexpr std::size_t cache_line = 64;
 
 /// The numbers of slots and of sorted objects have 32 bits.
 inline constexpr const char* too_many_objects =
-    "a memory_store holds at most about 2 billion objects, and 500 GB of small ones: use more chains, or an engine";
+    "a memory_store holds at most about 2 billion keys, and 500 GB of small ones: use more shards, or an engine";
 
 /// Names a slot in half the size of a pointer: the number of its page, and its index there.
 enum class slot_id : std::uint32_t {};

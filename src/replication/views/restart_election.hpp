@@ -19,6 +19,8 @@ class restart_election {
 public:
   restart_election() = default;
   /// `last`: of the own log. `patience`: how long to wait for a replica that does not answer.
+  /// With the default timings, that is 3.4 to 4.4 s from when a majority of the voters has given the last view.
+  /// A replica that is still loading counts as answering while it makes progress.
   restart_election(const view& listed_in, const replica_id& self, const version& last, duration patience,
                    time_point now);
 

@@ -209,18 +209,18 @@ std::string explain(const event& what) {
   if (what.what == event::kind::learner_unreachable) {
     return who + " receives the chain's data, but does not accept connections at " + to_string(what.at) +
            ", so it cannot become a replica of the chain: let firewalls pass TCP to this port, or correct the address "
-           "that the node advertises. The chain tries again by itself";
+           "that the node advertises. The chain tries again automatically";
   }
   if (what.what == event::kind::replica_slow) {
     return who +
-           " has fallen behind, so this replica proposes a chain without it. It returns by itself when it keeps up. "
-           "Check that it runs, and the disk, the load and the network of its host";
+           " has fallen behind, so this replica proposes a chain without it. It returns automatically when it keeps "
+           "up. Check that it runs, and the disk, the load and the network of its host";
   }
   if (what.what == event::kind::replica_lagging)
     return who + " keeps answering late: check the disk, the load and the network of its host";
   if (what.what == event::kind::copy_abandoned) {
     return "the copy for " + who + " at " + to_string(what.at) + " was given up: " + cause_and_remedy(what) +
-           ". The chain tries again by itself";
+           ". The chain tries again automatically";
   }
   if (what.what != event::kind::value_refused) return {};
   const std::string size = what.own == 0 ? "" : " of " + std::to_string(what.own) + " bytes";

@@ -179,7 +179,7 @@ TEST_CASE("a voter reports a failed disk write, and votes again once it can writ
   std::filesystem::create_directories(in_the_way);
   const auto asked = voters.begin_swap(0, loopback_register::after(first, {0}));
   CHECK(voters.alarm(0).why == quorum_alarm::reason::disk_failed);
-  CHECK(voters.errors().find("tries again by itself") != std::string::npos);
+  CHECK(voters.errors().find("tries again automatically") != std::string::npos);
   CHECK(voters.wait(asked).error() == errc::outcome_unknown);
   CHECK_FALSE(voters.at(0).status().votes);
   CHECK_FALSE(voters.renew(0, name_of(0), first.view.epoch));  // a renewal needs no disk

@@ -251,16 +251,16 @@ TEST_CASE("the check of a machine names each fault", "[machines]") {
       {flaw::one_result, "1 results for 6 entries"},
       {flaw::counts_calls, "last_applied is 1: expected 6"},
       {flaw::snapshot_consumes, "must not change the state"},
-      {flaw::partial_snapshot, "in an empty machine"},
+      {flaw::partial_snapshot, "in an empty state machine"},
       {flaw::load_keeps_index, "in an empty machine: last_applied is 0"},
-      {flaw::load_merges, "in an older machine"},
-      {flaw::load_never_goes_back, "in a newer machine"},
+      {flaw::load_merges, "in an older state machine"},
+      {flaw::load_never_goes_back, "in a newer state machine"},
       {flaw::load_is_not_stored, "reopened after load_snapshot"},
       {flaw::resumes_early, "resumes applying"},
       {flaw::keeps_transaction, "found the disk full"},
       {flaw::sync_stores_nothing, "sync returned true"},
       {flaw::forgets_sync, "sync returns false"},
-      {flaw::index_stored_early, "a reopened machine"},
+      {flaw::index_stored_early, "a reopened state machine"},
       {flaw::forgets_history_id, "a history id: stored_history_id is ''"},
       {flaw::history_id_is_data, "has_unreplicated_data: it is not false"},
       {flaw::random_digest, "the digest at index 0 differs"},
@@ -290,11 +290,11 @@ TEST_CASE("the check of a machine names each fault of folders and adoption", "[m
       {flaw::links_live_file, "'log' has changed. write_snapshot"},
       {flaw::links_start_file, "'starts' has changed. write_snapshot"},
       {flaw::symbolic_link, "'tables/base' is a symbolic link"},
-      {flaw::creates_no_folder, "folder is missing"},
+      {flaw::creates_no_folder, "directory is missing"},
       {flaw::load_moves, "'log' is gone. load_snapshot"},
       {flaw::load_adds, "'LOCK' was added"},
       {flaw::load_links_live_file, "'log' has changed. load_snapshot"},
-      {flaw::load_refers_to_folder, "folder was deleted"},
+      {flaw::load_refers_to_folder, "directory was deleted"},
       {flaw::load_leaves_staging, "loaded again"},
       {flaw::refuses_empty_entry, "an adopted database: apply throws an exception at entry 1"},
       {flaw::skips_empty_entry, "an adopted database: last_applied is 0: expected 1"},
@@ -306,7 +306,7 @@ TEST_CASE("the check of a machine names each fault of folders and adoption", "[m
 TEST_CASE("the check of a machine needs entries and a machine", "[machines]") {
   CHECK_THAT(faults_with(flaw::none, true, {}).at(0), Catch::Contains("expected at least 2"));
   const auto faults = check_state_machine([](std::size_t) { return nullptr; }, {"a", "b"});
-  CHECK_THAT(faults.at(0), Catch::Contains("no machine"));
+  CHECK_THAT(faults.at(0), Catch::Contains("no state machine"));
 }
 
 }  // namespace artillery::replication::machine_check_tests

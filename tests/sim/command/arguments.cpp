@@ -31,7 +31,7 @@ constexpr const char* footer = R"(Examples:
 Other programs: ./dev sim explore tries every run of small set-ups, ./dev sim scale measures large clusters, ./dev
 sim judge checks histories of real processes, and ./dev sim nightly runs all of it at length.
 Exit codes: 0 no violation, 1 a violation or too little work done, 2 wrong command line.
-More: docs/internals/simulating.md)";
+More: docs/internals/verification.md)";
 
 constexpr std::uint64_t jobs_max = 256;
 constexpr std::uint64_t most_seeds = 1'000'000'000;

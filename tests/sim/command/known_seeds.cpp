@@ -85,7 +85,8 @@ std::string known_seed_text(const std::string& mutant, std::uint64_t seed) {
 void write_known_seeds(const std::string& file, const room& where, const known_seeds& found) {
   std::vector<known_line> lines = read_known_lines(file, where);
   if (lines.empty()) {
-    lines.push_back({.text = "# Seeds of " + where.name + " that find its mutants; see docs/internals/simulating.md."});
+    lines.push_back(
+        {.text = "# Seeds of " + where.name + " that find its mutants; see docs/internals/verification.md."});
   }
   for (const auto& [mutant, seed] : found) {
     const auto own = std::find_if(lines.begin(), lines.end(), [&](const auto& line) { return line.mutant == mutant; });

@@ -29,7 +29,7 @@ constexpr std::size_t members_most = 10'000;
 constexpr const char* scale_footer = R"(--plot FILE draws the results as an SVG image, with gnuplot.
 Times are in seconds: median / longest. Rates are per member and second, in an idle cluster.
 Memory: about 300 bytes for each pair of members; 5000 members need 8 GiB.
-More: docs/internals/simulating.md)";
+More: tests/worlds/membership/membership_scale.hpp)";
 
 struct scale_options : measurement_options {
   std::vector<std::uint64_t> sizes = {8, 16, 32, 64, 128, 256, 512, 1'000};

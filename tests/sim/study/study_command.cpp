@@ -21,7 +21,7 @@ constexpr const char* study_footer = R"(--plot FILE draws the results as an SVG 
 FALSE/H, FALSE SLOW/H: how often running members, healthy or slow, were reported as failed, per hour in the cluster.
 FIRST, 90 %, LAST: seconds from a crash to its first report (median and 90th percentile) and to its last (median).
 MISSED: crashes that not all healthy members reported.
-More: docs/reference/membership-tuning.md)";
+More: tests/sim/study/README.md)";
 
 struct study_options : measurement_options {
   std::vector<std::string> only;

@@ -13,7 +13,7 @@ is_whole() { call can-stop --name a --timeout 2s >/dev/null 2>&1; }
 fill() { dd if=/dev/zero of="$lab/$1/filler" bs=4096 2>/dev/null; }
 write_until_refused() {
   for i in $(seq 50); do is_written "$1$i" || break; done
-  grep -q 'disks are full.*erase objects' "$lab/answer" || wrong "no refusal names the remedy: $(cat "$lab/answer")"
+  grep -q 'disks are full.*delete keys' "$lab/answer" || wrong "no refusal names the remedy: $(cat "$lab/answer")"
   call get k-first --name b >/dev/null || wrong "full disks stop reads"
   call backup "$lab/backup-$1" --name a --timeout 20s >/dev/null 2>&1 || wrong "full disks stop a backup"
 }

@@ -130,7 +130,7 @@ def and_back(cluster):
 
 
 def on_disks_and_back(cluster):
-    """The way back in docs/operating/upgrade.md: a release that has disks gets a new copy, and keeps its vote."""
+    """The way back in docs/releases: a release that has disks gets a new copy, and keeps its vote."""
     with cluster.load.running():
         cluster.roll(cluster.new)
         cluster.wait_for_storage("disk")
@@ -139,7 +139,7 @@ def on_disks_and_back(cluster):
 
 
 def with_data_model(cluster):
-    """The released commit keeps lifetimes and large values, although it cannot use them (docs/operating/upgrade.md)."""
+    """The released commit keeps lifetimes and large values, although it cannot use them (docs/releases)."""
     agent, large, copy = cluster.agents[0], cluster.folder / "large", cluster.folder / "copy"
     large.write_bytes(os.urandom(3 << 20))
     with cluster.load.running():

@@ -186,7 +186,7 @@ def redis_threads(processes):
                                      lambda load: load.popen.send_signal(signal.SIGHUP), FAILED)
     check(f"deleting the keys that begin with {summary['prefix']}" in messages, f"the prefix is missing: {messages}")
     check(primary.ask("DBSIZE") == 0, "keys remain")
-    prefix = json.loads(run(*command(primary.url, workload="c", threads=3), "--no-erase").stdout)["prefix"]
+    prefix = json.loads(run(*command(primary.url, workload="c", threads=3), "--no-delete").stdout)["prefix"]
     check(len(primary.ask(f"KEYS {prefix}*")) == 50, "the threads have not loaded each object")
 
 

@@ -63,7 +63,7 @@ bool follow_advice_of_logs(node_cluster& cluster, const std::vector<machine*>& m
   bool has_acted = false;
   for (machine* each : machines) {
     const bool has_ended = log_at(*each) == nullptr || log_at(*each)->core().ending();
-    const bool moves_away = log_advises(each, "folder 'chain/machine' away");
+    const bool moves_away = log_advises(each, "subdirectory 'chain/machine' away");
     const bool is_outvoted = log_advises(each, "machine/diverged");
     const bool is_refused = has_copy && log_status_at(each).state == replication::machine_state::failed;
     // A wrong donor with another digest version reports nothing, but its receivers are refused.

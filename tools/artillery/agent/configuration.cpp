@@ -65,7 +65,7 @@ void require_distinct_ports(const agent_options& options) {
     used.emplace_back(option, at);
   };
   if (options.chains > 1 && options.authority.endpoints.empty() && options.replication_port != 0)
-    add("the chains' port (--replication-port + 1)",
+    add("the shards' port (--replication-port + 1)",
         options.bind.with_port(static_cast<std::uint16_t>(options.replication_port + 1)));
   if (options.redis) add("--redis", *options.redis);
   if (options.http) add("--http", *options.http);

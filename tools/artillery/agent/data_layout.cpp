@@ -52,19 +52,18 @@ std::string engine_in_directory(const agent_options& options) {
 void require_matching_directory(const agent_options& options) {
   if (options.directory.empty() || options.expect == 0) return;
   if (!options.has_table() && path_exists(options.directory + "/chains/layout")) {
-    throw wrong_option{
-        {"--dir", "--engine"},
-        "--dir: " + options.directory +
-            " belongs to a cluster with a table of chains; nothing was changed. Start the agent with the "
-            "--chains and --authority that it had: the file chains/layout there shows them"};
+    throw wrong_option{{"--dir", "--engine"},
+                       "--dir: " + options.directory +
+                           " belongs to a sharded cluster; nothing was changed. Start the agent with the --shards and "
+                           "--authority that it had: the file chains/layout there shows them"};
   }
   if (options.engine == engine_kind::rocksdb || options.in_memory) return;
   // A short log can be read without its engine. But the engine would then no longer match it.
   if (const std::string engine = engine_in_directory(options); !engine.empty()) {
     throw wrong_option{{"--dir", "--engine"},
                        "--dir: " + engine +
-                           " holds objects in RocksDB; nothing was changed. Start the agent with --engine rocksdb. To "
-                           "keep the objects in memory, replace this agent by one with an empty directory"};
+                           " holds data in RocksDB; nothing was changed. Start the agent with --engine rocksdb. To "
+                           "keep the data in memory, replace this agent by one with an empty directory"};
   }
 }
 
@@ -72,7 +71,7 @@ void require_matching_directory(const agent_options& options) {
 
 std::string option_without_directory(const agent_options& options) {
   if (options.expect == 0 || !options.directory.empty()) return {};
-  if (options.has_table()) return options.chains > 1 ? "--chains" : "--authority";
+  if (options.has_table()) return options.chains > 1 ? "--shards" : "--authority";
   return options.engine == engine_kind::rocksdb ? "--engine" : "";
 }
 

@@ -29,7 +29,7 @@ std::optional<engine_kind> parse_engine(const std::string& text) {
 void add_authority_options(CLI::App& app, authority_options& options) {
   add_parsed_option(app, "--authority", options.endpoints, parse_authority,
                     "etcd: and the URLs of its members, such as etcd:https://10.0.0.1:2379,https://10.0.0.2:2379",
-                    "Keep the views of the chains in etcd, the same at all agents. By default, the agents keep them")
+                    "Keep the placement table in etcd, the same at all agents. By default, the agents keep it")
       ->type_name("etcd:URL,...");
   app.add_option("--authority-prefix", options.prefix,
                  "Start of this cluster's keys in etcd; by default /artillery/CLUSTER/")
@@ -45,7 +45,8 @@ void check_authority_options(const authority_options& options) {
                                     {"--authority-ca", &options.ca_file},
                                     {"--authority-cert", &options.cert_file},
                                     {"--authority-key", &options.key_file}}) {
-    if (!value->empty() && options.endpoints.empty()) throw CLI::ValidationError(name, "needs --authority");
+    if (!value->empty() && options.endpoints.empty())
+      throw CLI::ValidationError(name, "needs --authority: give both, or neither");
   }
   if (options.cert_file.empty() != options.key_file.empty())
     throw CLI::ValidationError(options.key_file.empty() ? "--authority-cert" : "--authority-key",
@@ -53,46 +54,43 @@ void check_authority_options(const authority_options& options) {
 }
 
 void check_table_options(const agent_options& options) {
-  const std::string cause = options.chains > 1 ? "--chains" : "--authority";
+  const std::string cause = options.chains > 1 ? "--shards" : "--authority";
   if (!options.uses_leases)
-    throw CLI::ValidationError("--no-leases", "cannot be used with " + cause +
-                                                  ", since each strong read would ask the table of views: remove it");
+    throw CLI::ValidationError("--no-leases",
+                               "cannot be used with " + cause +
+                                   ", since each strong read would ask the placement table: remove one of the two. To "
+                                   "allow for pauses of a known length, raise --heartbeat-min");
   // The library checks this only when the node runs, so `config check` would accept it.
   constexpr std::size_t lone_chains_max = 16;
   if (options.expect == 1 && options.authority.endpoints.empty() &&
       (options.chains > lone_chains_max || options.copies > 1))
     throw CLI::ValidationError(
-        options.copies > 1 ? "--copies" : "--chains",
+        options.copies > 1 ? "--copies" : "--shards",
         "a single agent holds one copy of at most " + std::to_string(lone_chains_max) +
-            " chains: lower the number, or add --expect 3. `artillery resize` adds copies later");
+            " shards: lower the number, or add --expect 3. `artillery resize` adds copies later");
 }
 
 }  // namespace
 
-void add_data_options(CLI::App& app, agent_options& options) {
-  add_parsed_option(app, "--chains", options.chains, number_between<std::size_t>(1, artillery::replication::chains_max),
+void add_sharding_options(CLI::App& app, agent_options& options) {
+  add_parsed_option(app, "--shards,--chains", options.chains,
+                    number_between<std::size_t>(1, artillery::replication::chains_max),
                     "1 to " + std::to_string(artillery::replication::chains_max),
-                    "Number of chains that share the objects, the same at all agents. Choose the number of agents that "
-                    "you expect: it changes only by a restore")
+                    "Number of shards, the same at all agents. Choose the number of agents that you expect: it changes "
+                    "only by a restore")
       ->type_name("N")
       ->default_str("1");
   add_parsed_option(app, "--copies", options.copies, number_between<std::size_t>(1, artillery::node_config::expect_max),
                     "1 to " + std::to_string(artillery::node_config::expect_max),
-                    "Replicas of each of many chains, until `artillery resize` changes that; by default "
-                    "--expect, but at most 3 without --authority")
+                    "Replicas of each shard, until `artillery resize` changes that; by default --expect, but at most 3 "
+                    "without --authority")
       ->type_name("N");
-  add_parsed_option(
-      app, "--replace-after", options.replace_after, duration_between(std::chrono::seconds{0}),
-      "0s to 24h, such as 30s, 1h",
-      "With many chains, replace the replicas of an agent that is absent for this long. Also applies to a vote that is "
-      "lost or cannot be written; by default 10m")
-      ->type_name("DURATION");
-  app.add_flag("--no-replace-voters", options.no_replace_voters,
-               "Votes do not follow replicas or zones; set it at all agents. Use `artillery chain "
-               "replace` instead");
   add_authority_options(app, options.authority);
+}
+
+void add_engine_options(CLI::App& app, agent_options& options) {
   add_parsed_option(app, "--engine", options.engine, parse_engine, "memory or rocksdb",
-                    "Where replicas keep their objects; rocksdb is for data larger than memory, and needs --dir")
+                    "Where replicas keep their data; rocksdb is for data larger than memory, and needs --dir")
       ->type_name("memory|rocksdb")
       ->default_str("memory");
   const auto parse_cache = [](const std::string& text) {
@@ -111,10 +109,12 @@ void check_data_options(agent_options& options) {
   if (options.has_table()) {
     check_table_options(options);
   } else if (options.copies != 0) {
-    throw CLI::ValidationError("--copies", "needs --chains above 1, or --authority. One chain has --expect copies");
+    throw CLI::ValidationError(
+        "--copies", "needs --shards above 1, or --authority. Without them, remove it: the chain has --expect copies");
   }
   if (options.engine == engine_kind::rocksdb && options.in_memory)
-    throw CLI::ValidationError("--engine", "rocksdb keeps objects on disk: remove --in-memory");
+    throw CLI::ValidationError(
+        "--engine", "rocksdb keeps its data on disk, so it cannot be used with --in-memory: remove one of the two");
 }
 
 }  // namespace tool

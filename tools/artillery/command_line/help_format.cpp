@@ -58,6 +58,21 @@ std::string group_section(const CLI::App& app, const std::string& group) {
   return help_section(group == CLI::OptionDefaults{}.get_group() ? "Options" : group, rows);
 }
 
+/// The commands of `app`, below the titles of their groups.
+std::string command_sections(const CLI::App& app) {
+  std::string text;
+  std::string title;
+  for (const CLI::App* inner : app.get_subcommands([](const CLI::App*) { return true; })) {
+    const std::string group = app.get_parent() == nullptr ? inner->get_group() : "Subcommands";
+    if (group != title) text += '\n' + group + ":\n";
+    title = group;
+    std::string names = inner->get_name();
+    for (const std::string& alias : inner->get_aliases()) names += ", " + alias;
+    text += help_row(names, wrapped(inner->get_description(), description_columns));
+  }
+  return text;
+}
+
 }  // namespace
 
 std::string help_format::make_help(const CLI::App* app, std::string name, CLI::AppFormatMode /*mode*/) const {
@@ -69,14 +84,12 @@ std::string help_format::make_help(const CLI::App* app, std::string name, CLI::A
     usage += option->get_required() ? ' ' + word : " [" + word + ']';
     positionals += option_row(*option);
   }
-  std::string commands;
-  for (const CLI::App* inner : app->get_subcommands([](const CLI::App* one) { return !one->get_group().empty(); }))
-    commands += help_row(inner->get_name(), inner->get_description());
+  const std::string commands = command_sections(*app);
   if (!commands.empty()) usage += app->get_require_subcommand_min() > 0 ? " SUBCOMMAND" : " [SUBCOMMAND]";
 
   std::string text = app->get_description() + '\n' + usage + '\n' + help_section("Positionals", positionals);
   for (const std::string& group : app->get_groups()) text += group_section(*app, group);
-  text += help_section("Subcommands", commands);
+  text += commands;
   return app->get_footer().empty() ? text : text + '\n' + app->get_footer() + '\n';
 }
 

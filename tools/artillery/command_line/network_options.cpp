@@ -57,10 +57,9 @@ CLI::Option* add_remote_link_option(CLI::App& app, std::vector<artillery::endpoi
 
 CLI::Option* add_key_option(CLI::App& app, std::string& file) {
   return app
-      .add_option(
-          "--key", file,
-          "File with the key of the cluster, made by `artillery key generate`: everything is encrypted, and only "
-          "those who have the key can take part")
+      .add_option("--key", file,
+                  "File with the cluster key, made by `artillery key generate`: everything is encrypted, and only "
+                  "those who have the key can take part")
       ->type_name("FILE")
       ->check([](const std::string& path) {
         return std::string{path.empty() ? "expected the path of a key file: without it, nothing would be encrypted"

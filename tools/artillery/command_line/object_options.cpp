@@ -29,7 +29,7 @@ const std::string& checked_key(const std::string& name, const std::string& text,
 CLI::Option* add_object_key(CLI::App& app, std::string& key) {
   return app
       .add_option_function<std::string>(
-          "KEY", [&key](const std::string& text) { key = checked_key("KEY", text); }, "Name of the object")
+          "KEY", [&key](const std::string& text) { key = checked_key("KEY", text); }, "The key")
       ->type_name("TEXT");
 }
 

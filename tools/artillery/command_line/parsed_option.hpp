@@ -11,7 +11,8 @@ namespace tool {
 template <class Value, class Parse>
 CLI::Option* add_parsed_option(CLI::App& app, const std::string& name, Value& target, Parse parse,
                                const std::string& expected, const std::string& description) {
-  const std::string shown = name.substr(name.find("--") == std::string::npos ? 0 : name.find("--"));
+  const std::size_t first = name.find("--") == std::string::npos ? 0 : name.find("--");
+  const std::string shown = name.substr(first, name.find(',', first) - first);
   return app.add_option_function<std::string>(
       name,
       [&target, parse, expected, shown](const std::string& text) {

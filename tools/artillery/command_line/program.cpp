@@ -7,6 +7,7 @@
 
 #include "artillery/version.hpp"
 #include "command_line/help_format.hpp"
+#include "command_line/usage_errors.hpp"
 #include "command_line/verbatim_words.hpp"
 #include "config/agent_file.hpp"
 #include "config/agent_options.hpp"
@@ -17,59 +18,30 @@ namespace tool {
 namespace {
 
 constexpr const char* program_footer = R"(Examples:
-  artillery agent                              run an agent on this host, with a chain of its own
-  artillery agent --name a --expect 3          run one of three agents that form a chain; call the others b and c
+  artillery agent                              run a single-node cluster on this host
+  artillery agent --name a --expect 3          run one of three replicas; call the others b and c
+  artillery put greeting hello                 write a key; done when every replica holds it
+  artillery get greeting --raw                 read the key (linearizable), and print only its value
+  artillery lock nightly -- ./report.sh        run a program on one host at a time
+  artillery status                             show the state of the cluster, and its problems
   artillery resize 3 --wait                    grow or shrink the cluster while it serves
-  artillery drain db7                          move all replicas and the vote away from a node
+  artillery backup shop.backup                 back up all keys to a file
   artillery recover                            after a lasting outage, show how to continue with the best copy
-  artillery put greeting hello                 write an object; done when every replica holds it
-  artillery get greeting --raw                 read the object (linearizable), and print only its value
-  artillery scan jobs/                         list objects by prefix; `artillery changes` follows them
-  artillery txn --if-absent a --put a 1        change objects together, if conditions hold
-  artillery lock nightly -- ./report.sh        run a program at one host at a time
-  artillery members -o json                    list the members; `artillery watch` shows them live
-  artillery query load --timeout 2s            send a query to all members; `artillery answer load 0.7` answers it
-  artillery state put load 0.7                 share a value without a chain; `artillery state list` shows those of all
-  artillery chain status                       show the replicas of the chain, in order
-  artillery key generate shop.key              make a key, with which agents on several hosts can work together
-  artillery backup shop.backup                 write all objects to a file; `artillery restore` founds a chain with it
-  artillery bench                              measure throughput and latency of the chain
-  artillery discover                           list services on the network; `artillery announce` offers one
 
 Exit codes:
   0  done
   1  refused or failed
   2  wrong command line or configuration file
-  3  no agent can be reached
+  3  no agent can be reached, or it belongs to another user. bench: the server of --target cannot be reached
   4  no answer in time, or no service was found
   5  outcome unknown: a write or message may or may not have taken effect
-  6  get: there is no such object. state get: there is no such key
+  6  get, state get: there is no such key
   7  cas: the condition did not hold; nothing changed. txn: likewise, but its --else list was applied
   8  a command that needs --yes, without it: nothing was done
   9  changes: the next changes are no longer kept
   10  lock: the lock was lost
 
 `artillery <command> --help` shows the options of a command.)";
-
-/// CLI11's message, completed by the commands that exist (if none was recognised) and by where to find help.
-std::string explain(const CLI::App& app, const CLI::ParseError& error) {
-  const auto chosen = app.get_subcommands();
-  const CLI::App& at = chosen.empty() ? app : *chosen.front();
-  const std::string prefix = chosen.empty() ? "" : at.get_name() + " ";
-  const auto commands = at.get_subcommands([](const CLI::App*) { return true; });
-  std::string text = error.what();
-  for (const char* wording : {": At Most 1 required but received", ": At most 1 required but received"}) {
-    if (const auto repeated = text.find(wording); repeated != std::string::npos)
-      text = text.substr(0, repeated) + " can be given only once";
-  }
-  if (at.get_require_subcommand_min() > 0 && at.get_subcommands().empty()) {
-    const auto unknown = at.remaining();
-    if (!unknown.empty()) text = "there is no command '" + prefix + unknown.front() + "'";
-    text += "; the commands are:";
-    for (const CLI::App* one : commands) text += ' ' + one->get_name();
-  }
-  return text + "\nSee `artillery " + prefix + "--help`";
-}
 
 /// Replaces YCSB's options of `artillery bench`, since CLI11 has no long names with one dash.
 void translate_ycsb_options(const CLI::App& bench, std::vector<std::string>& words) {
@@ -100,8 +72,13 @@ std::unique_ptr<CLI::App> make_command_line(std::optional<command>& chosen) {
   app->footer(program_footer);
   app->set_version_flag("-V,--version", version_line(), "Print the version and exit");
   app->formatter(std::make_shared<help_format>());
-#define ARTILLERY_ADD_COMMAND(add) add(*app, chosen);
-  ARTILLERY_FOR_EACH_COMMAND(ARTILLERY_ADD_COMMAND)
+  const char* group = "";
+#define ARTILLERY_BEGIN_GROUP(title) group = title;
+#define ARTILLERY_ADD_COMMAND(add) \
+  add(*app, chosen);               \
+  app->get_subcommands([](CLI::App*) { return true; }).back()->group(group);
+  ARTILLERY_FOR_EACH_COMMAND(ARTILLERY_BEGIN_GROUP, ARTILLERY_ADD_COMMAND)
+#undef ARTILLERY_BEGIN_GROUP
 #undef ARTILLERY_ADD_COMMAND
   return app;
 }
@@ -118,7 +95,7 @@ command parse_command_line(std::vector<std::string> words) {
   } catch (const CLI::CallForVersion&) {
     throw help_requested{version_line()};
   } catch (const CLI::ParseError& error) {
-    throw failure{exit_code::wrong_use, without_marks(explain(*app, error))};
+    throw failure{exit_code::wrong_use, explain_usage_error(*app, error)};
   }
   if (!chosen) throw failure{exit_code::wrong_use, "no command was chosen"};
   const auto* agent = std::any_cast<agent_options>(&chosen->options);

@@ -15,9 +15,9 @@ namespace {
 
 constexpr const char* agent_footer =
     R"(Prints one line when it is ready, then one line for each event (with -o jsonl as JSON). After SIGINT, SIGTERM or
-SIGHUP the agent leaves the cluster and ends with 0. If it has the last complete copy of the chain's data, it first
-waits until another agent has one. A second SIGINT or SIGTERM ends it at once, with 1. Started with nohup, the agent
-ignores SIGHUP, so it continues when its terminal is closed.
+SIGHUP, the agent leaves the cluster and exits with code 0. If it has the last complete copy of the chain's data, it
+first waits until another agent has one. After a second SIGINT or SIGTERM, it exits at once with code 1. Started with
+nohup, the agent ignores SIGHUP, so it continues when its terminal is closed.
 
 The file of --config has a line `name = value` for each option, such as `expect = 3`, `relay = true` or
 `seed = ["a.example", "b.example"]`. The command line wins over the file, and the file over the environment. With
@@ -31,7 +31,7 @@ Examples:
   artillery agent --name a --expect 3
   artillery agent --name a --expect 3 --dir ~/.local/state/artillery/a       is the same node after a restart
   artillery agent --bind 10.0.0.5:7946 --expect 3 --key shop.key             on three hosts with the same key
-  artillery agent --chains 12 --expect 3 --dir data --tag zone=a             each agent holds a part of the data
+  artillery agent --shards 12 --expect 3 --dir data --tag zone=a             each agent holds a part of the data
   artillery agent --dir data --engine rocksdb                                for data larger than memory
   artillery agent --config agent.toml
   artillery agent --on-event 'failed,left=logger -t artillery'
@@ -114,7 +114,17 @@ void require_interface(const std::string& option, const std::string& name, const
                   "). To wait for an interface that comes later, add --key FILE");
 }
 
-void add_where(CLI::App& app, agent_options& options) {
+void add_basic_options(CLI::App& app, agent_options& options) {
+  add_parsed_option(app, "--expect", options.expect, parse_expect,
+                    "0 to " + std::to_string(artillery::node_config::expect_max),
+                    "Number of agents that form the chain, the same at each; 1: a chain of this agent alone; 0: never "
+                    "a replica. `artillery resize` changes the size later")
+      ->type_name("N")
+      ->default_str("1");
+  app.add_option("--dir", options.directory,
+                 "Directory for the agent's id, vote and data, so that it is the same node after a restart. Without "
+                 "this option, each start is a new node")
+      ->type_name("DIR");
   const auto parse_bind = [&options](const std::string& text) {
     const auto on = parse_interface(text);
     if (on) options.bind_interface = on->first;
@@ -129,6 +139,25 @@ void add_where(CLI::App& app, agent_options& options) {
       "the agent takes a free one")
       ->type_name("ADDRESS[:PORT]")
       ->default_str("127.0.0.1");
+  add_key_option(app, options.key_file);
+  app.add_option_function<std::vector<std::string>>(
+         "--seed", [&options](const std::vector<std::string>& texts) { options.seeds = *parse_seeds(texts); },
+         "Address or name of a member to join through, or name of SRV records; may be given several times")
+      ->type_name("HOST:PORT")
+      ->expected(1)
+      ->take_all();
+  add_parsed_option(app, "--http", options.http, parse_http_address,
+                    "a numeric address with a port, such as 127.0.0.1:7980 or [::1]:7980",
+                    "Address for the live page, /metrics for Prometheus, /healthz and /readyz; without --key, only a "
+                    "loopback address")
+      ->type_name("ADDRESS:PORT");
+  add_parsed_option(app, "--log-level", options.log_level, parse_log_level, "debug, info, warning or error",
+                    "Least severe log messages to write to standard error")
+      ->type_name("debug|info|warning|error")
+      ->default_str("warning");
+}
+
+void add_network_options(CLI::App& app, agent_options& options, bool& preset_given) {
   add_parsed_option(app, "--replication-port", options.replication_port, parse_port, "1 to 65535",
                     "Port for replication and the votes on the chain, UDP and TCP; by default a free one")
       ->type_name("PORT");
@@ -144,43 +173,34 @@ void add_where(CLI::App& app, agent_options& options) {
                     "Address at which other agents reach this one, or the interface that has it. By default, the agent "
                     "uses the address at which the others see it")
       ->type_name("ADDRESS[:PORT]");
-  app.add_option("--dir", options.directory,
-                 "Directory for the agent's id, its vote on the chain, its objects, its map and the addresses of other "
-                 "agents, so "
-                 "that it is the same node after a restart, and finds the others. Without this option each start is a "
-                 "new node")
-      ->type_name("DIR");
-  add_parsed_option(app, "--redis", options.redis, parse_redis_address,
-                    "a numeric address with or without a port, such as 127.0.0.1 or 127.0.0.1:6380",
-                    "Address at which clients of Redis can use the chain; without a port: 6379")
-      ->type_name("ADDRESS[:PORT]");
-  add_parsed_option(app, "--http", options.http, parse_http_address,
-                    "a numeric address with a port, such as 127.0.0.1:7980 or [::1]:7980",
-                    "Address for the live page, /metrics for Prometheus, /healthz and /readyz; without --key, only a "
-                    "loopback address")
-      ->type_name("ADDRESS:PORT");
-  CLI::Option* key = add_key_option(app, options.key_file);
-  app.add_flag(
-         "--insecure", options.insecure,
-         "Allow an address other than loopback without a key. Nothing is encrypted: anyone who can reach the ports "
-         "can join, read and write")
-      ->excludes(key);
-}
-
-void add_finding(CLI::App& app, agent_options& options) {
-  add_tag_values(app, options.tags, "Tag of this agent, which all members see; may be given several times")
-      ->allow_extra_args();
-  app.add_option_function<std::vector<std::string>>(
-         "--seed", [&options](const std::vector<std::string>& texts) { options.seeds = *parse_seeds(texts); },
-         "Address or name of a member to join through, or name of SRV records; may be given several times")
-      ->type_name("HOST:PORT")
-      ->expected(1)
-      ->take_all();
+  app.add_flag("--insecure", options.insecure,
+               "Allow an address other than loopback without a cluster key. Nothing is encrypted: anyone who can reach "
+               "the ports "
+               "can join, read and write")
+      ->excludes("--key");
+  const auto parse_preset = [&preset_given](const std::string& text) {
+    preset_given = true;
+    return artillery::parse_timing_preset(text);
+  };
+  add_parsed_option(
+      app, "--preset", options.preset, parse_preset, "local, lan or wan",
+      "Timings of failure detection: local reports a failure after about half a second, lan after several seconds; "
+      "the default is local on loopback, otherwise lan")
+      ->type_name("local|lan|wan");
   add_parsed_option(app, "--forget-after", options.forget_after, parse_lifetime,
                     "60s (--preset local: 20s, wan: 410s) to 365d, such as 10m, 12h, 7d",
                     "How long failed and left members and their maps are remembered, the same at all agents; by "
                     "default set by --preset")
       ->type_name("DURATION");
+  const auto parse_wait = duration_between(std::chrono::seconds{0}, std::chrono::hours{1});
+  add_parsed_option(
+      app, "--start-timeout", options.start_timeout, parse_wait, "0s to 1h, such as 500ms, 10s, 5m",
+      "How long to wait at the start for a port, address, directory or file descriptor that is not available")
+      ->type_name("DURATION")
+      ->default_str("10s");
+}
+
+void add_discovery_options(CLI::App& app, agent_options& options) {
   add_parsed_option(app, "--discovery-port", options.discovery_port, parse_port, "1 to 65535",
                     "UDP port for discovery by broadcast, the same at all agents of a network")
       ->type_name("PORT")
@@ -205,7 +225,65 @@ void add_finding(CLI::App& app, agent_options& options) {
       ->excludes(relay);
 }
 
-void add_speed(CLI::App& app, agent_options& options) {
+void add_storage_options(CLI::App& app, agent_options& options) {
+  app.add_flag("--in-memory", options.in_memory, "Keep the data in memory only, even with --dir");
+  add_engine_options(app, options);
+  add_parsed_option(app, "--memory-max", options.memory_max, parse_memory, "1K or more, such as 500M, 8000M",
+                    "Refuse writes when all keys and values of a chain have this size, the same at all agents; by "
+                    "default, data in memory is limited by the cgroup, ulimit or RAM of each agent")
+      ->type_name("SIZE");
+  add_parsed_option(
+      app, "--state-memory-max", options.state_memory_max, parse_memory, "1K or more, such as 64M, 1G",
+      "Memory for the maps of other members (artillery state); a map that does not fit is marked as incomplete")
+      ->type_name("SIZE")
+      ->default_str("256M");
+  add_parsed_option(app, "--value-size-max", options.value_size_max, parse_value_size,
+                    "1 to 64M, such as 4096, 512K, 16M", "Largest value of one write, the same at all agents")
+      ->type_name("SIZE")
+      ->default_str("1M");
+  add_parsed_option(app, "--large-value-size-max", options.large_value_size_max, parse_memory,
+                    "1K or more, such as 100M, 4G", "Largest value that is written in pieces, the same at all agents")
+      ->type_name("SIZE")
+      ->default_str("1G");
+  add_parsed_option(app, "--history-bytes-max", options.history_bytes_max, parse_size, "0 or more, such as 512K, 64M",
+                    "Size of the newest changes that are kept for `artillery changes`; with 0, all watches fail")
+      ->type_name("SIZE")
+      ->default_str("16M");
+}
+
+void add_failover_options(CLI::App& app, agent_options& options) {
+  app.add_flag("--no-chain", options.no_chain, "With --expect 0: the cluster has no chain, and is healthy without one");
+  add_parsed_option(
+      app, "--replicas-min", options.replicas_min, number_between<std::size_t>(1, artillery::node_config::expect_max),
+      "1 to " + std::to_string(artillery::node_config::expect_max),
+      "Number of copies that a write needs, the same at all agents. A chain with fewer replicas refuses writes")
+      ->type_name("N")
+      ->default_str("1");
+  app.add_flag_callback(
+      "--no-leases", [&options] { options.uses_leases = false; },
+      "Bootstrap the chain without leases, the same at all its agents, for virtual machines that may be paused. Each "
+      "strong read then asks the voters. Not with --shards or --authority");
+  add_parsed_option(
+      app, "--heartbeat-min,--beat-min", options.beat_min,
+      duration_between(std::chrono::milliseconds{1}, std::chrono::hours{1}), "1ms to 1h, such as 50ms, 1s",
+      "Shortest heartbeat interval, and so the shortest lease, of a busy chain; the same at all agents. A replica that "
+      "stalls for about five times as long is dropped; by default 50ms, or 300ms with --preset wan")
+      ->type_name("DURATION");
+  add_parsed_option(app, "--replace-after", options.replace_after, duration_between(std::chrono::seconds{0}),
+                    "0s to 24h, such as 30s, 1h",
+                    "With sharding, replace the replicas of an agent that is absent for this long. Also applies to a "
+                    "vote that is lost or cannot be written; by default 10m")
+      ->type_name("DURATION");
+  app.add_flag("--no-replace-voters", options.no_replace_voters,
+               "Votes do not follow replicas or zones; set it at all agents. Use `artillery chain "
+               "replace` instead");
+}
+
+void add_client_options(CLI::App& app, agent_options& options) {
+  add_parsed_option(app, "--redis", options.redis, parse_redis_address,
+                    "a numeric address with or without a port, such as 127.0.0.1 or 127.0.0.1:6380",
+                    "Address at which clients of Redis can use the chain; without a port: 6379")
+      ->type_name("ADDRESS[:PORT]");
   constexpr std::size_t threads_max = 256;
   const auto parse_threads = number_between<std::size_t>(1, threads_max);
   add_parsed_option(
@@ -225,80 +303,13 @@ void add_speed(CLI::App& app, agent_options& options) {
       ->default_str("4096");
   app.add_flag_callback(
       "--busy-poll", [&options] { options.busy_poll = std::chrono::microseconds{50}; },
-      "After each request, keep looking for the next one for 50 microseconds. This lowers latency and takes more "
-      "processor time: use it if each thread has a processor of its own");
+      "After each request, keep looking for the next one for 50 microseconds. This lowers latency and takes more CPU "
+      "time: use it if each thread has a CPU of its own");
 }
 
-void add_behaviour(CLI::App& app, agent_options& options, bool& preset_given) {
-  add_parsed_option(app, "--expect", options.expect, parse_expect,
-                    "0 to " + std::to_string(artillery::node_config::expect_max),
-                    "Number of agents that form the chain, the same at each; 1: a chain of this agent alone; 0: never "
-                    "a replica. `artillery resize` changes the size later")
-      ->type_name("N")
-      ->default_str("1");
-  app.add_flag("--no-chain", options.no_chain, "With --expect 0: the cluster has no chain, and is healthy without one");
-  add_parsed_option(
-      app, "--replicas-min", options.replicas_min, number_between<std::size_t>(1, artillery::node_config::expect_max),
-      "1 to " + std::to_string(artillery::node_config::expect_max),
-      "Number of copies that a write needs, the same at all agents. A chain with fewer replicas refuses writes")
-      ->type_name("N")
-      ->default_str("1");
-  const auto parse_preset = [&preset_given](const std::string& text) {
-    preset_given = true;
-    return artillery::parse_timing_preset(text);
-  };
-  add_parsed_option(
-      app, "--preset", options.preset, parse_preset, "local, lan or wan",
-      "Timings of failure detection: local reports a failure after about half a second, lan after several seconds; "
-      "the default is local on loopback, otherwise lan")
-      ->type_name("local|lan|wan");
-  add_parsed_option(app, "--value-size-max", options.value_size_max, parse_value_size,
-                    "1 to 64M, such as 4096, 512K, 16M", "Largest value of one write, the same at all agents")
-      ->type_name("SIZE")
-      ->default_str("1M");
-  add_parsed_option(app, "--large-value-size-max", options.large_value_size_max, parse_memory,
-                    "1K or more, such as 100M, 4G", "Largest value that is written in pieces, the same at all agents")
-      ->type_name("SIZE")
-      ->default_str("1G");
-  add_parsed_option(app, "--history-bytes-max", options.history_bytes_max, parse_size, "0 or more, such as 512K, 64M",
-                    "Size of the newest changes that are kept for `artillery changes`; with 0, all watches fail")
-      ->type_name("SIZE")
-      ->default_str("16M");
-  add_parsed_option(
-      app, "--memory-max", options.memory_max, parse_memory, "1K or more, such as 500M, 8000M",
-      "Refuse writes when all keys and values of a chain have this size, the same at all agents; by default, "
-      "objects in memory are limited by the cgroup, ulimit or RAM of each agent")
-      ->type_name("SIZE");
-  add_parsed_option(
-      app, "--state-memory-max", options.state_memory_max, parse_memory, "1K or more, such as 64M, 1G",
-      "Memory for the maps of other members (artillery state); a map that does not fit is marked as incomplete")
-      ->type_name("SIZE")
-      ->default_str("256M");
-  app.add_flag("--in-memory", options.in_memory,
-               "Keep the objects in memory only; with --dir, they are also on this host's disk");
-  app.add_flag_callback(
-      "--no-leases", [&options] { options.uses_leases = false; },
-      "Bootstrap the chain without leases, the same at all its agents, for virtual machines that may be paused. Each "
-      "strong read then asks the voters");
-  add_parsed_option(
-      app, "--beat-min", options.beat_min, duration_between(std::chrono::milliseconds{1}, std::chrono::hours{1}),
-      "1ms to 1h, such as 50ms, 1s",
-      "Shortest lease of a busy chain, the same at all agents. A replica that stalls for about five times as long is "
-      "dropped; by default 50ms, or 300ms with --preset wan")
-      ->type_name("DURATION");
-  const auto parse_wait = duration_between(std::chrono::seconds{0}, std::chrono::hours{1});
-  add_parsed_option(
-      app, "--start-timeout", options.start_timeout, parse_wait, "0s to 1h, such as 500ms, 10s, 5m",
-      "How long to wait at the start for a port, address, directory or file descriptor that is not available")
-      ->type_name("DURATION")
-      ->default_str("10s");
-  add_parsed_option(app, "--log-level", options.log_level, parse_log_level, "debug, info, warning or error",
-                    "Least severe log messages to write to standard error")
-      ->type_name("debug|info|warning|error")
-      ->default_str("warning");
-}
-
-void add_scripts(CLI::App& app, agent_options& options) {
+void add_application_options(CLI::App& app, agent_options& options) {
+  add_tag_values(app, options.tags, "Tag of this agent, which all members see; may be given several times")
+      ->allow_extra_args();
   const auto take = [&options](const std::vector<std::string>& texts) {
     for (const std::string& text : texts) {
       std::string problem;
@@ -337,13 +348,23 @@ void define_agent(CLI::App& app, std::optional<command>& chosen, bool has_read_f
   auto preset_given = std::make_shared<bool>(false);
   CLI::App* agent = app.add_subcommand("agent", "Run a node until SIGINT, SIGTERM or `artillery leave`");
   agent->footer(agent_footer + std::string{"\n\n"} + provider_help());
+  agent->option_defaults()->group("For most agents");
+  add_basic_options(*agent, *options);
   add_config_file(*agent, *options);
-  add_where(*agent, *options);
-  add_finding(*agent, *options);
-  add_behaviour(*agent, *options, *preset_given);
-  add_data_options(*agent, *options);
-  add_speed(*agent, *options);
-  add_scripts(*agent, *options);
+  agent->option_defaults()->group("For firewalls, NAT and slow networks");
+  add_network_options(*agent, *options, *preset_given);
+  agent->option_defaults()->group("For finding agents without --seed");
+  add_discovery_options(*agent, *options);
+  agent->option_defaults()->group("For storage and memory limits");
+  add_storage_options(*agent, *options);
+  agent->option_defaults()->group("For tuning replication and failover");
+  add_failover_options(*agent, *options);
+  agent->option_defaults()->group("For sharding and etcd");
+  add_sharding_options(*agent, *options);
+  agent->option_defaults()->group("For Redis clients and heavy load");
+  add_client_options(*agent, *options);
+  agent->option_defaults()->group("For applications that use membership");
+  add_application_options(*agent, *options);
   add_common_options(*agent, options->common);
   agent->callback([options, preset_given, has_read_file, &chosen] {
     if (!options->config.path.empty() && !has_read_file) {
@@ -353,11 +374,11 @@ void define_agent(CLI::App& app, std::optional<command>& chosen, bool has_read_f
     require_interface("--bind", options->bind_interface, *options);
     require_interface("--advertise", options->advertise_interface, *options);
     if (!options->bind.is_loopback() && !is_guarded(*options))
-      throw CLI::ValidationError("--bind", artillery::to_string(options->bind) +
-                                               " is not a loopback address, so anyone who can reach the ports could "
-                                               "join, read and write. Make a key with `artillery key generate FILE`, "
-                                               "copy the file to all hosts of the cluster, and add --key FILE. To "
-                                               "go on without a key, add --insecure");
+      throw CLI::ValidationError(
+          "--bind", artillery::to_string(options->bind) +
+                        " is not a loopback address, so anyone who can reach the ports could join, read and write. "
+                        "Make a cluster key with `artillery key generate FILE`, copy the file to all hosts of the "
+                        "cluster, and add --key FILE. To continue without a key, add --insecure");
     if (options->redis && !options->redis->is_loopback() && !options->insecure)
       throw CLI::ValidationError("--redis", artillery::to_string(*options->redis) +
                                                 " is not a loopback address, and clients of Redis are neither "
@@ -365,10 +386,11 @@ void define_agent(CLI::App& app, std::optional<command>& chosen, bool has_read_f
                                                 "read and write. For clients on another host, run an agent there, "
                                                 "with --expect 0 and --redis 127.0.0.1");
     if (options->http && !options->http->is_loopback() && !is_guarded(*options))
-      throw CLI::ValidationError("--http", artillery::to_string(*options->http) +
-                                               " is not a loopback address, so anyone who can reach the port could "
-                                               "see the addresses of a cluster that has no key. Use 127.0.0.1, or add "
-                                               "--key FILE. To go on without a key, add --insecure");
+      throw CLI::ValidationError(
+          "--http",
+          artillery::to_string(*options->http) +
+              " is not a loopback address, so anyone who can reach the port could see the addresses of a cluster that "
+              "has no cluster key. Use 127.0.0.1, or add --key FILE. To continue without a key, add --insecure");
     check_data_options(*options);
     if (!options->bind.is_loopback() && !*preset_given) options->preset = artillery::timing_preset::lan;
     chosen = command{*options, nullptr};

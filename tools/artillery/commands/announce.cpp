@@ -180,10 +180,10 @@ void add_announce_command(CLI::App& app, std::optional<command>& chosen) {
   auto options = std::make_shared<announce_options>();
   CLI::App* announce = app.add_subcommand("announce", "Announce a service until the command is interrupted");
   announce->footer(
-      R"(Prints the instance id of the service. After SIGINT, SIGTERM or SIGHUP, withdraws the service and ends with 0. A second
-signal ends the command at once. Needs no agent.
+      R"(Prints the instance id of the service. After SIGINT, SIGTERM or SIGHUP, withdraws the service and exits with
+code 0. A second signal ends the command at once. Needs no agent.
 
-With COMMAND, runs that program, announces the service while the program runs, and ends with its exit code.
+With COMMAND, runs that program, announces the service while the program runs, and exits with its exit code.
 
 )" + provider_help() +
       R"(

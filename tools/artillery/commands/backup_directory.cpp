@@ -93,7 +93,7 @@ std::map<std::size_t, artillery::directory_backup> compare_with_folder(backup_op
                                            std::to_string(found.info.last.epoch) +
                                            ", and this directory's copy in epoch " +
                                            std::to_string(own.info.last.epoch) +
-                                           "; nothing was changed. Name a new folder, or move that file away"};
+                                           "; nothing was changed. Name a new directory, or move that file away"};
     }
     if (own.error || found.info.last > own.info.last) unused.emplace(chain, own);
   }
@@ -103,11 +103,11 @@ std::map<std::size_t, artillery::directory_backup> compare_with_folder(backup_op
 void prepare_backup_folder(const backup_options& options, const std::string& directory) {
   if (!options.engine_directory.empty())
     throw failure{exit_code::wrong_use,
-                  "--engine-dir: each chain has its own engine: name one folder chains/INDEX with --dir"};
+                  "--engine-dir: each shard has its own engine: name one directory chains/INDEX with --dir"};
   const std::filesystem::path below = std::filesystem::relative(std::filesystem::absolute(options.file), directory);
   if (!below.empty() && *below.begin() != "..")
-    throw failure{exit_code::failed, "the folder " + options.file + " would be in the directory " + directory +
-                                         "; nothing was changed. Name a folder elsewhere"};
+    throw failure{exit_code::failed, "the directory " + options.file + " would be in the directory " + directory +
+                                         "; nothing was changed. Name a directory elsewhere"};
   if (options.confirmed) make_backup_folder(options.file);
 }
 
@@ -118,7 +118,7 @@ void back_up_stored_chains(const backup_options& options, const artillery::chain
   for (const char* list : {"files", "kept", "failed", "missing"}) result[list] = nlohmann::json::array();
   output::listing lines;
   for (const auto& [chain, folder] : stored.folders) {
-    const std::string name = "chain " + std::to_string(chain);
+    const std::string name = "shard " + std::to_string(chain);
     const std::string file = backup_file_of(options.file, chain);
     const bool stays = unused.contains(chain);
     const artillery::directory_backup made =
@@ -133,7 +133,7 @@ void back_up_stored_chains(const backup_options& options, const artillery::chain
       result["failed"].push_back({{"chain", chain}, {"message", made.explanation}});
       continue;
     }
-    lines.add(name, std::to_string(made.info.objects) + " objects, up to record " + std::to_string(made.info.last.seq) +
+    lines.add(name, std::to_string(made.info.objects) + " keys, up to record " + std::to_string(made.info.last.seq) +
                         " of epoch " + std::to_string(made.info.last.epoch));
     result["files"].emplace_back(stored_backup_json(made, file))["chain"] = chain;
   }
@@ -141,14 +141,13 @@ void back_up_stored_chains(const backup_options& options, const artillery::chain
     if (!stored.folders.contains(chain) && !std::filesystem::exists(backup_file_of(options.file, chain)))
       result["missing"].push_back(chain);
   }
-  if (!result["missing"].empty()) lines.add("missing chains", result["missing"].dump());
+  if (!result["missing"].empty()) lines.add("missing shards", result["missing"].dump());
   output::print(options.common.format, result, lines.text());
   if (!result["failed"].empty()) throw failure{exit_code::failed, result["failed"].front().value("message", "")};
   output::print_to_error(
-      "Each copy lacks the writes that its chain acknowledged after its last record, and may end with writes that "
-      "were\n"
-      "never acknowledged. Repeat the command with the directories of the other nodes: the folder keeps the latest "
-      "copies.\n");
+      "Each copy lacks the writes that its shard acknowledged after its last record, and may end with writes that "
+      "were\nnever acknowledged. Repeat the command with the directories of the other nodes: the backup keeps the "
+      "latest copies.\n");
 }
 
 }  // namespace

@@ -30,7 +30,7 @@ std::vector<std::string> backups_in(const std::string& source) {
     if (each->path().extension() == ".backup" && !each->path().filename().string().starts_with('.'))
       files.push_back(each->path());
   }
-  if (error) throw failure{exit_code::failed, "cannot read the folder " + source + ": " + error.message()};
+  if (error) throw failure{exit_code::failed, "cannot read the directory " + source + ": " + error.message()};
   std::ranges::sort(files);
   return files;
 }
@@ -38,7 +38,7 @@ std::vector<std::string> backups_in(const std::string& source) {
 std::string advice_after_restore(const artillery::chains::backup_set& made, const std::string& directory,
                                  std::size_t parts) {
   return (parts == 1 ? "Now start" : "Restore the other parts at other hosts. Then start") +
-         (" an agent with --chains " + std::to_string(made.count) + " --dir " + directory) +
+         (" an agent with --shards " + std::to_string(made.count) + " --dir " + directory) +
          (made.count == 1 ? " --authority etcd:URL" : "") +
          ". Start the agents with empty directories after the restored ones.\n";
 }
@@ -61,12 +61,13 @@ json back_up_one_chain(control::client& agent, std::size_t chain, const std::str
 
 void make_backup_folder(const std::string& folder) {
   if (folder == "-")
-    throw failure{exit_code::wrong_use, "each chain has its own file: name a folder, or one chain with --chain INDEX"};
+    throw failure{exit_code::wrong_use,
+                  "each shard has its own file: name a directory, or one shard with --shard INDEX"};
   std::error_code error;
   std::filesystem::create_directories(folder, error);
   if (!error) return;
   throw failure{exit_code::failed,
-                "each chain has its own file, but the folder " + folder + " cannot be made: " + error.message()};
+                "each shard has its own file, but the directory " + folder + " cannot be made: " + error.message()};
 }
 
 std::string backup_file_of(const std::string& folder, std::size_t chain) {
@@ -89,14 +90,14 @@ void back_up_into_folder(control::client& agent, const json& listed, const backu
     throw failure{exit_code::failed,
                   "--all needs an agent of 0.4 or later. Run the command with --tails at all agents"};
   if (std::ranges::all_of(chains, [](const json& each) { return output::field_text(each, "tail").empty(); }))
-    throw failure{exit_code::failed, "this agent knows no chain, so nothing was written. `artillery status` says why"};
+    throw failure{exit_code::failed, "this agent knows no shard, so nothing was written. `artillery status` says why"};
   make_backup_folder(folder);
   json result{{"folder", folder}, {"count", chains.size()}};
   for (const char* list : {"files", "elsewhere", "failed"}) result[list] = json::array();
   output::listing lines;
   std::optional<failure> first_refusal;
   for (std::size_t i = 0; i < chains.size(); ++i) {
-    const std::string name = "chain " + std::to_string(i);
+    const std::string name = "shard " + std::to_string(i);
     if (!options.all_chains && !chains[i].value(options.only_tails ? "is_tail" : "is_here", false)) {
       const std::string tail = output::field_text(chains[i], "tail");
       result["elsewhere"].push_back({{"chain", i}, {"tail", chains[i].value("tail", json{})}});
@@ -108,7 +109,7 @@ void back_up_into_folder(control::client& agent, const json& listed, const backu
     try {
       json made = back_up_one_chain(agent, i, file, options.common.timeout);
       made["chain"] = i;
-      lines.add(name, file + ": " + output::field_text(made, "objects") + " objects, " +
+      lines.add(name, file + ": " + output::field_text(made, "objects") + " keys, " +
                           to_size_text(made.value("bytes", std::uint64_t{0})));
       result["files"].push_back(std::move(made));
     } catch (const control::refusal& why) {
@@ -122,8 +123,8 @@ void back_up_into_folder(control::client& agent, const json& listed, const backu
   if (result["elsewhere"].empty()) return;
   output::print_to_error("This agent has written " + std::to_string(result["files"].size()) + " of " +
                          std::to_string(chains.size()) +
-                         " chains. Add --all, or run it at the other agents, too, and collect all files.\n"
-                         "`artillery restore FOLDER --check` tells whether it is complete.\n");
+                         " shards. Add --all, or run it at the other agents, too, and collect all files.\n`artillery "
+                         "restore DIR --check` tells whether it is complete.\n");
 }
 
 void restore_from_folder(const std::string& source, const std::string& directory,
@@ -150,10 +151,10 @@ void restore_from_folder(const std::string& source, const std::string& directory
   lines.add("files", std::to_string(made.files.size()));
   lines.add("oldest file", time_text(first->begun_at));
   lines.add("newest file", time_text(last->begun_at));
-  if (how.parts == 1) lines.add("objects", std::to_string(objects));
+  if (how.parts == 1) lines.add("keys", std::to_string(objects));
   if (directory.empty()) return output::print(format, result, lines.text());
   result.update({{"directory", directory}, {"count", made.count}, {"restored", made.restored}});
-  lines.add("restored here", "chains " + std::to_string(made.restored.front()) + " to " +
+  lines.add("restored here", "shards " + std::to_string(made.restored.front()) + " to " +
                                  std::to_string(made.restored.back()) + " of " + std::to_string(made.count));
   output::print(format, result, lines.text() + advice_after_restore(made, directory, how.parts));
   std::uint64_t size = 0;

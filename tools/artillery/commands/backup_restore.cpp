@@ -96,7 +96,7 @@ void print_backup(output_format format, const json& backup, const std::string& a
     lines.add("cluster", cluster);
   lines.add("begun at", backup.value("begun_at", ""));
   lines.add("newest record", backup.value("last", ""));
-  lines.add("objects", std::to_string(backup.value("objects", std::uint64_t{0})));
+  lines.add("keys", std::to_string(backup.value("objects", std::uint64_t{0})));
   if (backup.contains("log_index")) lines.add("newest log entry", output::field_text(backup, "log_index"));
   lines.add("size", to_size_text(backup.value("bytes", std::uint64_t{0})));
   output::print(format, backup, lines.text() + advice);
@@ -117,48 +117,49 @@ void add_backup_command(CLI::App& app, std::optional<command>& chosen) {
   auto options = std::make_shared<backup_options>();
   options->common.timeout = std::chrono::minutes{1};
   CLI::App* backup =
-      app.add_subcommand("backup", "Write all objects of the running chain, or of a directory, to a file");
+      app.add_subcommand("backup", "Back up all keys of the running cluster, or of a directory, to a file");
   backup->footer(
       R"(The backup contains every write that was acknowledged before the command. Reads and writes continue. Run it at any
 agent that has a replica. FILE appears only when it is complete and on the disk; an existing one is then replaced.
 
-With many chains, FILE is a folder, and gets one file for each chain of this agent. With --all, it gets a complete
-backup, at any agent. If a chain fails, the others are still written, and the command then fails.
+With sharding, FILE is a directory, and gets one file for each shard of this agent. With --all, it gets a complete
+backup, at any agent. If a shard fails, the others are still written, and the command then fails.
 
 With --dir no agent is needed. The backup has what one replica had in its directory, which may be less than the chain
-has acknowledged. Nothing in the directory changes. Without --yes only shows what may be missing, and ends with 8.
-With many chains, repeat it for the directories of other nodes: the folder keeps the latest copy of each chain.
+has acknowledged. Nothing in the directory changes. Without --yes only shows what may be missing, and exits with code
+8. With sharding, repeat it for the directories of other nodes: the backup keeps the latest copy of each shard.
 
 Examples:
   artillery backup shop.backup
   artillery backup - | zstd > shop.backup.zst
-  artillery backup /mnt/backups/monday --all     with many chains
+  artillery backup /mnt/backups/monday --all     with sharding
   artillery backup shop.backup --dir /var/lib/artillery --yes
   artillery restore shop.backup --check          check the file, and show what is in it)");
   backup->add_option("FILE", options->file, "File to write; - writes to standard output")
       ->type_name("FILE")
       ->required();
-  CLI::Option* directory = backup
-                               ->add_option_function<std::string>(
-                                   "--dir", [options](const std::string& path) { options->directory = path; },
-                                   "Directory of an agent that does not run, or a folder aside-* that an alarm names")
-                               ->type_name("DIR");
+  CLI::Option* directory =
+      backup
+          ->add_option_function<std::string>(
+              "--dir", [options](const std::string& path) { options->directory = path; },
+              "Directory of an agent that does not run, or a subdirectory aside-* that an alarm names")
+          ->type_name("DIR");
   backup->add_flag("--yes", options->confirmed, "Confirm --dir, after reading what may be missing")->needs(directory);
   backup
       ->add_option("--engine-dir", options->engine_directory,
-                   "Folder of RocksDB, if a program keeps it elsewhere than an agent does")
+                   "Directory of RocksDB, if a program keeps it elsewhere than an agent does")
       ->type_name("DIR")
       ->needs(directory);
   CLI::Option* chain = backup
                            ->add_option_function<std::size_t>(
-                               "--chain", [options](std::size_t index) { options->chain = index; },
-                               "With many chains: write only this one, to FILE")
+                               "--shard,--chain", [options](std::size_t index) { options->chain = index; },
+                               "With sharding: write only this shard, to FILE")
                            ->type_name("INDEX")
                            ->check(CLI::Range(std::size_t{0}, artillery::replication::chains_max - 1).description(""))
                            ->excludes(directory);
-  backup->add_flag("--tails", options->only_tails, "With many chains: write only those whose tail is this agent")
+  backup->add_flag("--tails", options->only_tails, "With sharding: write only the shards whose tail is this agent")
       ->excludes(directory, chain);
-  backup->add_flag("--all", options->all_chains, "With many chains: write all, also those of other agents")
+  backup->add_flag("--all", options->all_chains, "With sharding: write all shards, also those of other agents")
       ->excludes(directory, chain, "--tails");
   add_timeout_option(*backup, options->common);
   add_common_options(*backup, options->common);
@@ -174,16 +175,16 @@ void add_restore_command(CLI::App& app, std::optional<command>& chosen) {
 on one host only: the other agents start with empty directories, and copy the data. No agent may run in the directory,
 and the old chain may not run in the same cluster.
 
-For many chains, FILE is the folder with all their files. --chains divides them into more. With --part, several
-hosts each restore a share; one takes at most 16 chains. Start the restored agents first. If only one chain is
-lost, use --chain at a running agent.
+For a sharded cluster, FILE is the directory with the files of all shards. --shards divides them. With --part, several
+hosts each restore a share; one takes at most 16 shards. Start the restored agents first. If only one shard is lost,
+use --shard at a running agent.
 
 Examples:
   artillery restore shop.backup --dir /var/lib/artillery
   artillery agent --name a --expect 3 --dir /var/lib/artillery       likewise b and c, with empty directories
   zstd -dc shop.backup.zst | artillery restore - --dir /var/lib/artillery
-  artillery restore monday --chains 12 --part 1/3 --dir /var/lib/artillery
-  artillery restore monday --chain 2 --yes
+  artillery restore monday --shards 12 --part 1/3 --dir /var/lib/artillery
+  artillery restore monday --shard 2 --yes
   artillery restore shop.backup --check                              check the file, and show what is in it)");
   restore->add_option("FILE", options->file, "The backup; - reads it from standard input")
       ->type_name("FILE")
@@ -193,22 +194,23 @@ Examples:
   CLI::Option* check =
       restore->add_flag("--check", options->checks, "Only read the file, and show what is in it")->excludes(directory);
   restore
-      ->add_option("--chains", options->chains.count, "Number of chains of the new cluster: a multiple of the backup's")
+      ->add_option("--shards,--chains", options->chains.count,
+                   "Number of shards of the new cluster: a multiple of the backup's")
       ->type_name("N")
       ->check(CLI::Range(std::size_t{1}, artillery::replication::chains_max).description(""))
       ->excludes(check);
   restore
       ->add_option_function<std::string>(
           "--part", [options](const std::string& text) { read_part(text, options->chains); },
-          "The share of the chains that this host restores, such as 2/3")
+          "The share of the shards that this host restores, such as 2/3")
       ->type_name("K/N")
       ->excludes(check);
   auto of_one = std::make_shared<chain_restore_options>();
   const CLI::Option* chain =
-      add_chain_restore_options(*restore, *of_one)->excludes(directory, check, "--chains", "--part");
+      add_chain_restore_options(*restore, *of_one)->excludes(directory, check, "--shards", "--part");
   restore->callback([options, of_one, directory, check, chain, &chosen] {
     if (directory->empty() && check->empty() && chain->empty())
-      throw CLI::RequiredError("--dir (or --check, or --chain)");
+      throw CLI::RequiredError("--dir (or --check, or --shard)");
     of_one->file = options->file;
     options->format = of_one->common.format;
     chosen = chain->empty() ? make_command<run_restore>(*options) : make_command<run_chain_restore>(*of_one);

@@ -25,15 +25,15 @@ struct bench_arguments {
 };
 
 constexpr const char* bench_footer =
-    R"(Writes objects under new keys, measures, and erases them again. Other objects stay as they are, but the load slows down
-other users of the chain.
+    R"(Writes new keys, measures, and deletes them again. Other keys stay as they are, but the load slows down other
+users of the chain.
 
 Workloads (a to f are the mixes of YCSB):
   a            50 % read, 50 % update
   b            95 % read, 5 % update
   c            100 % read
-  d            95 % read, 5 % insert; the latest objects are read most
-  e            95 % scan of 1 to 100 objects, 5 % insert
+  d            95 % read, 5 % insert; the latest keys are read most
+  e            95 % scan of 1 to 100 keys, 5 % insert
   f            50 % read, 50 % read and then update
   read-mostly  60 % read, 25 % update, 10 % insert, 5 % scan
 
@@ -58,32 +58,32 @@ void add_number_option(CLI::App& app, const std::string& name, std::uint64_t& ta
 }
 
 void add_load_options(CLI::App& app, bench_options& options) {
-  add_number_option(app, "--objects", options.objects, 1, bench_options::objects_max,
-                    "Objects that exist at the start");
+  add_number_option(app, "--key-count,--objects", options.objects, 1, bench_options::objects_max,
+                    "Number of keys that exist at the start");
   const auto parse_value_size = [](const std::string& text) {
     const auto size = parse_size(text);
     return size && *size <= bench_options::value_size_max ? size : std::nullopt;
   };
   add_parsed_option(app, "--value-size", options.record.field_length.most, parse_value_size,
-                    "0 to 64M, such as 100, 4K, 1M", "Size of each value")
+                    "0 to 64M, such as 100, 4K, 1M", "Size of each value, up to 64M")
       ->type_name("SIZE")
       ->default_str(std::to_string(options.record.field_length.most));
   add_number_option(app, "--clients", options.clients, 1, bench_options::clients_max,
-                    "Clients, each with connections of its own");
-  add_number_option(app, "--depth", options.depth, 1, 256, "Requests that each client keeps in flight");
+                    "Clients, each with connections of its own; up to " + std::to_string(bench_options::clients_max));
+  add_number_option(app, "--depth", options.depth, 1, 256, "Requests that each client keeps in flight, up to 256");
   add_number_option(app, "--threads", options.threads, 1, bench_options::threads_max,
                     "Threads of the load generator, which share the clients");
-  app.add_flag("--no-erase", options.keeps_objects,
-               "Leave the objects in place, for servers that you discard afterwards");
+  app.add_flag("--no-delete", options.keeps_objects,
+               "Leave the keys in place, for servers that you discard afterwards");
   add_consistency_option(app, options.consistency);
   add_parsed_option(
       app, "--read-at", options.read_at,
       [](const std::string& text) { return bench::find_named<bench::read_place>(bench::read_place_names, text); },
-      "any, head or tail", "Which replicas get the reads")
+      "any, head or tail", "Which replicas get the reads; not with sharding")
       ->type_name("any|head|tail")
       ->default_str("any");
   add_number_option(app, "--seed", options.seed, 0, std::numeric_limits<std::uint32_t>::max(),
-                    "Seed for the choice of operations and objects");
+                    "Seed for the choice of operations and keys");
 }
 
 void add_workload_options(CLI::App& app, bench_arguments& given) {
@@ -111,7 +111,7 @@ void add_workload_options(CLI::App& app, bench_arguments& given) {
       app, "--distribution", given.spread,
       [](const std::string& text) { return bench::find_named<bench::distribution>(bench::distribution_names, text); },
       "zipfian, uniform, latest, sequential, hotspot or exponential",
-      "Which objects are used; by default zipfian, or latest in the workload d")
+      "Which keys are used; by default zipfian, or latest in the workload d")
       ->type_name("zipfian|uniform|latest|sequential|hotspot|exponential");
 }
 

@@ -53,7 +53,7 @@ std::string lag_of(const json& replica, const std::string& id) {
     if (field_text(one, "id") != id) continue;
     if (!one.value("connected", false)) return "not connected";
     if (one.value("has_checkpoint", false)) return field_text(one, "lag") + " records";
-    return "copying all objects: " + field_text(one, "copied_percent") + " %";
+    return "copying all keys: " + field_text(one, "copied_percent") + " %";
   }
   return {};
 }
@@ -111,12 +111,12 @@ std::string chain_text(const json& status, const json& members) {
   listing.add("voters", voters.empty() ? "none: this view never changes" : voters);
   if (const std::string pending = field_text(status, "pending_changes"); !pending.empty())
     listing.add("pending", pending);
-  if (chain.contains("storage")) listing.add("objects", storage_text(chain));
+  if (chain.contains("storage")) listing.add("storage", storage_text(chain));
   listing.add("role here", field_text(chain, "role") + copy_progress(replica));
   if (replica.value("epoch", std::uint64_t{0}) > 0) {
     listing.add("lease here", lease_text(chain, replica));
     listing.add("records here", "last " + field_text(replica, "last") + ", committed " + field_text(replica, "commit") +
-                                    ", " + field_text(replica, "dirty_objects") + " objects dirty");
+                                    ", " + field_text(replica, "dirty_objects") + " keys dirty");
     if (replica.contains("memory_bytes"))
       listing.add("memory here", to_size_text(replica.value("memory_bytes", std::uint64_t{0})) + " of keys and values");
     if (field_text(replica, "tail") != "none") listing.add("tail here", tail_text(replica));
@@ -278,10 +278,10 @@ themselves.
 )";
 
 constexpr const char* restart_one_warning =
-    R"(warning: this begins one of many chains again after all complete copies of its data were lost.
+    R"(warning: this begins one shard again after all complete copies of its data were lost.
 
-The chain continues with the data that this agent holds of it: none, or an older copy. All its other data is lost, so
-start the agents that held it first, if you can. Nothing is done while a replica of the chain answers.
+The shard continues with the data that this agent holds of it: none, or an older copy. All its other data is lost, so
+start the agents that held it first, if you can. Nothing is done while a replica of the shard answers.
 )";
 
 /// Longer than the agent waits for the former replicas.
@@ -317,12 +317,12 @@ exit_code restart_one(const chain_options& options, std::size_t index) {
   control::client agent{options.common.socket_path()};
   const json status = agent.request({{"op", "status"}, {"survey", true}}, options.common.timeout).head;
   const auto count = status.value("chains", json::object()).value("count", std::size_t{0});
-  if (count == 0) throw failure{exit_code::failed, "--chain: this agent has only one chain: leave the option out"};
+  if (count == 0) throw failure{exit_code::failed, "--shard: this agent has only one chain: leave the option out"};
   if (index >= count)
-    throw failure{exit_code::failed, "--chain: there is no chain " + std::to_string(index) + ": expected 0 to " +
+    throw failure{exit_code::failed, "--shard: there is no shard " + std::to_string(index) + ": expected 0 to " +
                                          std::to_string(count - 1)};
   if (status.at("chains").at("chains").at(index).value("copies", 0) != 0) {
-    throw failure{exit_code::failed, "a replica of chain " + std::to_string(index) +
+    throw failure{exit_code::failed, "a replica of shard " + std::to_string(index) +
                                          " answers, so its data is not lost; nothing was changed"};
   }
   if (!confirm_restart(options, restart_one_warning, copies_in_survey(status.at("chains"), index)))
@@ -336,7 +336,7 @@ void require_only_chain(const chain_options& options) {
   control::client agent{options.common.socket_path()};
   if (!agent.request({{"op", "status"}}, options.common.timeout).head.contains("chains")) return;
   throw failure{exit_code::failed,
-                "name the chain that has lost its data: add --chain INDEX. `artillery chain status` lists the chains. "
+                "name the shard that has lost its data: add --shard INDEX. `artillery chain status` lists the shards. "
                 "If the root is lost, run `artillery recover`"};
 }
 
@@ -384,8 +384,9 @@ constexpr const char* chain_footer =
 vote. Prefer `artillery resize`, `drain`, `recover` and `restore`; these commands take their single steps. NODE is a
 member's name, its id, or the first 4 or more digits of the id.
 
-With many chains, `status`, `resize` and `wait` cover them all, and `restart` needs --chain. The other commands change
-the root, which holds the views. `artillery drain` empties a node. `rebuild` replaces a lost root or table of views.
+With sharding, `status`, `resize` and `wait` cover all shards, and `restart` needs --shard. The other commands change
+the root, which holds the placement table, and are refused with etcd. `artillery drain` empties a node. `rebuild`
+replaces a lost root or placement table.
 
 Examples:
   artillery chain status
@@ -407,12 +408,15 @@ struct change {
 };
 
 constexpr change changes[] = {
-    {"status", chain_options::kind::status, "Show epoch, replicas, learners, lease and gate", false},
+    {"status", chain_options::kind::status,
+     "Show the replicas in order, the learners that are catching up, the epoch and the lease", false},
     {"add", chain_options::kind::add,
      "Add a node although the chain has all its replicas, or although the node was removed. Run it on the tail", true},
     {"remove", chain_options::kind::remove, "Remove a replica; it stays out until it is added again", true},
     {"replace", chain_options::kind::replace,
-     "Move the replica and the vote of a node to another one now. A majority of the voters must be alive", true},
+     "Move the replica and the vote of a node to another one now. A majority of the voters must be alive. If the copy "
+     "takes longer than --timeout, or at least 30 s, the exit code is 4: run it again",
+     true},
     {"promote", chain_options::kind::promote,
      "Make a learner the tail as soon as it has caught up. Run it on the current tail", true},
     {"repair", chain_options::kind::repair,
@@ -427,10 +431,10 @@ void add_keys_flag(CLI::App& app, chain_options& options) {
 }
 
 void add_force_options(CLI::App& repair, chain_options& options) {
-  CLI::Option* force =
-      repair.add_flag("--force", options.force,
-                      "For a chain that lost the majority of its voters for good: bootstrap a new chain of this agent "
-                      "alone, with the data that it holds. Without --yes only shows what may be lost, and ends with 8");
+  CLI::Option* force = repair.add_flag(
+      "--force", options.force,
+      "For a chain that lost the majority of its voters for good: bootstrap a new chain of this agent alone, with the "
+      "data that it holds. Without --yes only shows what may be lost, and exits with code 8");
   repair.add_flag("--yes", options.confirmed, "Confirm --force, after reading its warning")->needs(force);
   add_keys_flag(repair, options);
 }
@@ -439,9 +443,9 @@ void add_restart_options(CLI::App& restart, chain_options& options) {
   constexpr std::size_t index_max = artillery::replication::chains_max - 1;
   add_keys_flag(restart, options);
   restart.add_flag("--yes", options.confirmed,
-                   "Begin the chain again. Without --yes only shows what is lost, and ends with 8");
-  add_parsed_option(restart, "--chain", options.index, number_between<std::size_t>(0, index_max),
-                    "0 to " + std::to_string(index_max), "Which of many chains, as `artillery chain status` lists them")
+                   "Begin the chain again. Without --yes only shows what is lost, and exits with code 8");
+  add_parsed_option(restart, "--shard,--chain", options.index, number_between<std::size_t>(0, index_max),
+                    "0 to " + std::to_string(index_max), "The shard, as `artillery chain status` lists it")
       ->type_name("INDEX");
 }
 

@@ -24,13 +24,13 @@ struct chain_rebuild_options {
 };
 
 constexpr const char* rebuild_terms =
-    R"(Each chain continues from the most complete copy at a running node. Acknowledged writes that only missing nodes have
-are lost to the chain. Such nodes join when they return, and set these writes aside. That includes nodes that still run
-behind a network partition. So start or reconnect all nodes that you can first.
-A chain without a copy begins empty. Do not restart nodes with --in-memory: they would lose their copies.)";
+    R"(Each shard continues from the most complete copy at a running node. Acknowledged writes that only missing
+nodes have are lost to the shard. Such nodes join when they return, and set these writes aside. That includes nodes
+that still run behind a network partition. So start or reconnect all nodes that you can first. A shard without a copy
+begins empty. Do not restart nodes with --in-memory: they would lose their copies.)";
 
 std::string rebuild_text(const json& report) {
-  output::table table{{"CHAIN", "CONTINUES AT", "EPOCH", "LAST RECORD", "COPIES FOUND"}};
+  output::table table{{"SHARD", "CONTINUES AT", "EPOCH", "LAST RECORD", "COPIES FOUND"}};
   std::size_t index = 0;
   for (const json& each : report.at("chains")) {
     const bool is_empty = each.at("last") == 0;
@@ -49,7 +49,7 @@ exit_code run_chain_rebuild(const chain_rebuild_options& options) {
   const json report = agent.request(request, options.common.timeout).head;
   output::print(options.common.format,
                 {{"rebuilt", options.confirmed}, {"chains", report.at("chains")}, {"warnings", report.at("warnings")}},
-                rebuild_text(report) + (options.confirmed ? "The table of views is rebuilt.\n" : ""));
+                rebuild_text(report) + (options.confirmed ? "The placement table is rebuilt.\n" : ""));
   if (options.confirmed) return exit_code::done;
   output::print_to_error('\n' + std::string{rebuild_terms} + "\n\nNothing was done. Add --yes to do it.\n");
   return exit_code::not_confirmed;
@@ -60,10 +60,11 @@ exit_code run_chain_rebuild(const chain_rebuild_options& options) {
 void add_chain_rebuild_command(CLI::App& chain, std::optional<command>& chosen) {
   auto options = std::make_shared<chain_rebuild_options>();
   CLI::App* rebuild =
-      chain.add_subcommand("rebuild", "Rebuild a lost table of views, or a lost root, from the nodes' directories");
+      chain.add_subcommand("rebuild", "Rebuild a lost placement table, or a lost root, from the nodes' directories");
   rebuild->footer(rebuild_terms);
   rebuild->add_flag("--yes", options->confirmed,
-                    "Rebuild the table. Without --yes only shows the copies and what may be missing, and exits with 8");
+                    "Rebuild the placement table. Without --yes only shows the copies and what may be missing, and "
+                    "exits with code 8");
   rebuild->add_flag("--other-clusters", options->other_clusters,
                     "Nodes with other keys belong to other clusters, and are not the missing voters of the root");
   options->common.timeout = std::chrono::minutes{10};

@@ -112,17 +112,17 @@ void add_chain_resize(CLI::App& chain, std::optional<command>& chosen) {
   auto options = std::make_shared<chain_resize_options>();
   CLI::App* resize = chain.add_subcommand("resize", "Set the number of replicas and voters, while the chain serves");
   resize->footer(
-      R"(The chain stores its size, which overrides --expect and --copies from then on. To grow, first start the new agents
-with --expect 2 or more. After a shrink, the dropped agents are spares: stop them when the resize has finished. With
-many chains, N is the number of copies of each: run `artillery drain` before you stop an agent.
+      R"(The chain stores its size, which overrides --expect and --copies from then on. To grow, first start the new
+agents with --expect 2 or more. After a shrink, the dropped agents are spares: stop them when the resize has finished.
+With sharding, N is the number of copies of each shard: run `artillery drain` before you stop an agent.
 
 The command is idempotent, and replaces an unfinished resize. After --timeout, it exits with code 4, and the resize
-continues.
+continues. Exit code 1: it was refused, or a concurrent resize took precedence. Exit code 5: run the command again.
 
 Examples:
   artillery resize 3 --wait
   artillery resize 1 --keep a --wait
-  artillery resize 3 --root 5           with many chains: three copies of the data, and five voters)");
+  artillery resize 3 --root 5           with sharding: three copies of the data, and five voters)");
   const auto parse = number_between<std::size_t>(1, artillery::node_config::expect_max);
   const std::string range = "1 to " + std::to_string(artillery::node_config::expect_max);
   add_parsed_option(*resize, "N", options->size, parse, range, "The new size, " + range)
@@ -131,12 +131,12 @@ Examples:
   resize->add_flag("--wait", options->wait, "Wait until all replicas and votes are in place");
   resize
       ->add_option("--keep", options->keep,
-                   "A node that must be a replica afterwards (with many chains: of the root); may be given several "
-                   "times. By default, a shrinking chain keeps this agent if it is a replica")
+                   "A node that must be a replica afterwards (with sharding: of the root); may be given several times. "
+                   "By default, a shrinking chain keeps this agent if it is a replica")
       ->type_name("NAME|ID")
       ->allow_extra_args(false);
   add_parsed_option(*resize, "--root", options->root, parse, range,
-                    "With many chains, the size of the root; by default N, but 3 for two copies on three or more nodes")
+                    "With sharding, the size of the root; by default N, but 3 for two copies on three or more nodes")
       ->type_name("N");
   options->common.timeout = artillery::resize_options{}.timeout;
   add_timeout_option(*resize, options->common);

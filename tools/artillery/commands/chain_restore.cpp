@@ -55,7 +55,7 @@ exit_code run_chain_restore(const chain_restore_options& options) {
   if (std::error_code ignored; std::filesystem::is_directory(path, ignored)) path = backup_file_of(path, options.chain);
   nlohmann::json backup = send_chain_backup(options, path);
   backup.update({{"chain", options.chain}, {"file", path}});
-  const std::string name = "chain " + std::to_string(options.chain);
+  const std::string name = "shard " + std::to_string(options.chain);
   if (!options.confirmed) {
     print_backup(options.common.format, backup, {});
     output::print_to_error("\nwarning: this continues " + name +
@@ -73,15 +73,15 @@ exit_code run_chain_restore(const chain_restore_options& options) {
 CLI::Option* add_chain_restore_options(CLI::App& restore, chain_restore_options& options) {
   options.common.timeout = std::chrono::minutes{1};
   CLI::Option* chain =
-      restore
-          .add_option("--chain", options.chain, "The lost one of many chains, as `artillery chain status` lists them")
+      restore.add_option("--shard,--chain", options.chain, "The lost shard, as `artillery chain status` lists it")
           ->type_name("INDEX")
           ->check(CLI::Range(std::size_t{0}, artillery::replication::chains_max - 1).description(""));
-  restore.add_flag("--yes", options.confirmed, "Restore the chain. Without --yes only checks, and exits with code 8")
+  restore.add_flag("--yes", options.confirmed, "Restore the shard. Without --yes only checks, and exits with code 8")
       ->needs(chain);
   restore
       .add_flag("--other-cluster", options.other_cluster,
-                "Accept a backup of another cluster, or from before a restore of all chains or a rebuild of the table")
+                "Accept a backup of another cluster, or from before a restore of all shards or a rebuild of the "
+                "placement table")
       ->needs(chain);
   restore.add_flag("--older-copy", options.older_copy, "Accept the backup although a running agent has later writes")
       ->needs(chain);
@@ -93,13 +93,13 @@ CLI::Option* add_chain_restore_options(CLI::App& restore, chain_restore_options&
 void add_chain_restore_command(CLI::App& chain, std::optional<command>& chosen) {
   auto options = std::make_shared<chain_restore_options>();
   CLI::App* restore =
-      chain.add_subcommand("restore", "Continue one of many chains with a backup after all its copies were lost");
-  restore->footer(R"(Run it at any agent that keeps replicas on a disk. The other chains continue to serve.
+      chain.add_subcommand("restore", "Continue one shard with a backup after all its copies were lost");
+  restore->footer(R"(Run it at any agent that keeps replicas on a disk. The other shards continue to serve.
 
 Examples:
-  artillery chain restore --chain 2 monday          check the backup and the chain
-  artillery chain restore --chain 2 monday --yes)");
-  restore->add_option("FILE", options->file, "The chain's backup, or the folder with it; - reads standard input")
+  artillery chain restore --shard 2 monday          check the backup and the shard
+  artillery chain restore --shard 2 monday --yes)");
+  restore->add_option("FILE", options->file, "The shard's backup, or the directory with it; - reads standard input")
       ->type_name("FILE")
       ->required();
   add_chain_restore_options(*restore, *options)->required();

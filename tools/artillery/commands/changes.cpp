@@ -66,7 +66,7 @@ std::string change_text(const control::message& change) {
     output::write(to_line({{"kind", "compacted"}, {"position", position}, {"earliest", earliest}}) + '\n');
   throw failure{exit_code::compacted,
                 "the changes after " + position +
-                    " are no longer kept (artillery agent --history-bytes-max). Read the objects again with `artillery "
+                    " are no longer kept (artillery agent --history-bytes-max). Read the keys again with `artillery "
                     "scan -o json`, and continue after its as_of. Or skip the missing changes: --after " +
                     earliest};
 }
@@ -105,13 +105,13 @@ void add_changes_command(CLI::App& app, std::optional<command>& chosen) {
   auto options = std::make_shared<changes_options>();
   auto words = std::make_shared<range_words>();
   auto key = std::make_shared<std::string>();
-  CLI::App* printing = app.add_subcommand("changes", "Print each change of an object, of a range, or of all objects");
+  CLI::App* printing = app.add_subcommand("changes", "Print each change of a key, of a range, or of all keys");
   printing->footer(
       R"(Prints every committed change once, in the order of the chain's log, also through a failover. Exit code 9: the next
 changes are no longer kept; the message says where to start again.
 
-With many chains, a range without a tag, such as {cart7}/, spans all of them. There is no order between chains. The
-position then has one version for each chain: the command prints it at its end, and in JSON as `position`.
+With sharding, a range without a tag, such as {cart7}/, spans all shards. There is no order between shards. The
+position then has one version for each shard: the command prints it at its end, and in JSON as `position`.
 
 Examples:
   artillery changes limit
@@ -119,8 +119,8 @@ Examples:
   artillery changes limit --after 1.42 --count 1 --timeout 1m)");
   words->add_to(*printing, add_object_key(*printing, *key));
   add_parsed_option(*printing, "--after", options->after, parse_positions,
-                    "EPOCH.PLACE as `get` shows it, such as 1.42, or 0 for the beginning of the log. With many chains, "
-                    "one for each, separated by commas",
+                    "EPOCH.PLACE as `get` shows it, such as 1.42, or 0 for the beginning of the log. With sharding, "
+                    "one for each shard, separated by commas",
                     "Begin after this version, or after the as_of of a read; by default now")
       ->type_name("E.S");
   add_stream_options(*printing, options->stream, nullptr);

@@ -104,7 +104,7 @@ drain_progress wait_until_empty(control::client& agent, const std::string& id, c
     if (!now.is_draining) throw failure{exit_code::failed, "another command has undone the drain of " + now.name};
     if (now.is_finished()) return now;
     if (artillery::clock::now() >= deadline) {
-      throw failure{exit_code::timed_out, holding_text(now) + "; the drain goes on. " +
+      throw failure{exit_code::timed_out, holding_text(now) + "; the drain continues. " +
                                               (now.obstacle.empty() ? "`artillery status` shows the moves"
                                                                     : output::printable(now.obstacle))};
     }
@@ -116,7 +116,7 @@ std::string outcome_text(const drain_progress& now) {
   if (!now.is_draining) return now.name + " takes replicas again\n";
   if (!now.is_finished()) return holding_text(now) + '\n';
   if (!now.votes && !now.holds_root) return now.name + " holds no replicas and no vote\n";
-  const std::string text = now.name + " holds no objects\n" + holding_text(now);
+  const std::string text = now.name + " holds no data\n" + holding_text(now);
   if (!now.moves_votes)
     return text + ". Before you remove it for good, run `artillery chain replace " + now.name + " OTHER`\n";
   return text +
@@ -148,10 +148,10 @@ void add_drain_command(CLI::App& app, std::optional<command>& chosen) {
   auto options = std::make_shared<drain_command_options>();
   CLI::App* drain = app.add_subcommand("drain", "Move all replicas and the vote away from a node");
   drain->footer(
-      R"(The node gets no new replicas until --undo, also after a restart. A node that is absent is replaced at once. The
-command waits until the node holds no replica and no vote. If that takes longer than --timeout, the exit code is 4 and
-the drain goes on; with one chain, repeat the command. It is refused if too few nodes would remain. If no other node
-can take a vote in the root, the node keeps it, and the command says so.
+      R"(The node gets no new replicas until --undo, also after a restart. A node that is absent is replaced at once.
+The command waits until the node holds no replica and no vote. If that takes longer than --timeout, the exit code is 4
+and the drain continues; with one chain, repeat the command. It is refused if too few nodes would remain. If no other
+node can take a vote in the root, the node keeps it, and the command says so.
 
 Examples:
   artillery drain && artillery leave        remove this agent from the cluster

@@ -36,6 +36,7 @@ void add_forget_command(CLI::App& app, std::optional<command>& chosen) {
   forget->footer(
       R"(Without this command, members that failed or left are listed for ten minutes (`artillery members --all`). If the member
 is in fact alive, it joins again. The chain does not change: `artillery chain remove` removes a replica.
+If a present and a departed member have the same name, the departed one is removed.
 
 Examples:
   artillery forget b

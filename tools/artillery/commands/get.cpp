@@ -38,7 +38,7 @@ json read_request(const char* op, const get_options& options) {
   json answer = plain_head(reply);
   answer["key"] = bytes_to_json(key);
   output::print(options.common.format, answer, {});
-  throw failure{exit_code::absent, "there is no object '" + output::printable(key) + "'"};
+  throw failure{exit_code::absent, "there is no key '" + output::printable(key) + "'"};
 }
 
 /// Passes a large value to `take`, piece by piece. Updates `object`, since it may have been written again meanwhile.
@@ -129,8 +129,8 @@ exit_code get_several(control::client& client, const get_options& options) {
     output::print_rows(options.common.format, rows, table.text());
   }
   if (absent.empty()) return exit_code::done;
-  const std::string others = absent.size() == 1 ? "" : "; " + std::to_string(absent.size()) + " objects are absent";
-  throw failure{exit_code::absent, "there is no object '" + output::printable(absent.front()) + "'" + others};
+  const std::string others = absent.size() == 1 ? "" : "; " + std::to_string(absent.size()) + " keys are absent";
+  throw failure{exit_code::absent, "there is no key '" + output::printable(absent.front()) + "'" + others};
 }
 
 exit_code run_get(const get_options& options) {
@@ -142,12 +142,12 @@ exit_code run_get(const get_options& options) {
 
 void add_get_command(CLI::App& app, std::optional<command>& chosen) {
   auto options = std::make_shared<get_options>();
-  CLI::App* get = app.add_subcommand("get", "Read an object, or several at one moment");
+  CLI::App* get = app.add_subcommand("get", "Read a key, or several at one moment");
   get->footer(
       R"(Consistency levels:
   strong          linearizable (the default)
   bounded:50ms    the value is at most 50 ms old
-  bounded:3       the value lacks at most 3 writes of the object
+  bounded:3       the value lacks at most 3 writes of the key
   eventual        the newest value that this replica holds, acknowledged or not
 
 Examples:
@@ -155,7 +155,7 @@ Examples:
   artillery get stock order/7
   artillery get photo --output photo.jpg
   artillery get limit --raw --consistency bounded:200ms)");
-  CLI::Option* keys = add_words(*get, "KEY", "Names of the objects")->required();
+  CLI::Option* keys = add_words(*get, "KEY", "The keys")->required();
   add_consistency_option(*get, options->consistency);
   add_route_option(*get, options->route);
   CLI::Option* raw = get->add_flag("--raw", options->raw, "Print only the value, byte for byte");

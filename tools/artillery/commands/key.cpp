@@ -162,7 +162,7 @@ constexpr key_command file_commands[] = {
      "Let the running agent accept the keys of a file, too. It also adds them to its own key file"}};
 
 constexpr key_command id_commands[] = {
-    {"use", key_options::kind::use, "Make all members use a key. They go on accepting their other keys"},
+    {"use", key_options::kind::use, "Make all members use a cluster key. They still accept their other keys"},
     {"retire", key_options::kind::retire, "Let the running agent forget a key, which is not in use any more"}};
 
 std::shared_ptr<key_options> add_one(CLI::App& keys, const key_command& one, std::optional<command>& chosen,
@@ -177,7 +177,8 @@ std::shared_ptr<key_options> add_one(CLI::App& keys, const key_command& one, std
 }  // namespace
 
 void add_key_command(CLI::App& app, std::optional<command>& chosen) {
-  CLI::App* keys = app.add_subcommand("key", "Make, replace and list the keys that protect a cluster");
+  CLI::App* keys =
+      app.add_subcommand("key", "Make, replace and list cluster keys, which encrypt and authenticate all traffic");
   keys->footer(key_footer);
   keys->require_subcommand(1);
   CLI::App* made = nullptr;

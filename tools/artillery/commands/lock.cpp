@@ -174,13 +174,20 @@ void add_lock_command(CLI::App& app, std::optional<command>& chosen) {
   options->value = host_name() + ':' + std::to_string(::getpid());
   CLI::App* lock = app.add_subcommand("lock", "Hold a lock while a program runs, or until the command is interrupted");
   lock->footer(
-      R"(Waits until the object KEY is absent, and writes it. The object is erased when this command ends, or --ttl after its
-agent has failed. The command ends with the exit code of the program. Exit code 4: the lock was not free within --wait,
-or the chain did not answer. Exit code 5: the chain did not confirm the write, so the object may exist until --ttl has
+      R"(Waits until KEY is absent, and writes it. The key is deleted when this command ends, or --ttl after its agent
+has failed. The command exits with the exit code of the program. Exit code 4: the lock was not free within --wait, or
+the chain did not answer. Exit code 5: the chain did not confirm the write, so the key may exist until --ttl has
 passed. In these cases the program was not started.
-Exit code 10: the lock was lost, and the program was ended.
 
-The program gets a fencing token, which is higher for each later holder: a version in $ARTILLERY_LOCK_TOKEN.
+The program gets the key in $ARTILLERY_LOCK_KEY, and a fencing token in $ARTILLERY_LOCK_TOKEN: a version that is higher
+for each later holder. Without a program, the command prints the token, and holds the lock until SIGINT or SIGTERM.
+Signals are forwarded to the program. After SIGKILL, the lock is released at once, and the program is killed, but not
+its children.
+
+Exit code 10: the lock was lost. That happens if the agent exits, hangs for half of --ttl or cannot renew the lock, or
+if another client changes the key. The program then gets SIGTERM. After a sixth of --ttl, at most 2 s, it is killed
+with its descendants. A lock survives an outage of the chain of about 55 % of --ttl. A suspended waiter delays the next
+one by 2 s, and loses its place.
 
 Examples:
   artillery lock nightly -- ./report.sh
@@ -197,7 +204,7 @@ Examples:
                     "How long to wait for another holder; by default there is no limit")
       ->type_name("DURATION");
   allow_any_text(
-      lock->add_option("--value", options->value, "Value of the object; by default the host's name and the process id"))
+      lock->add_option("--value", options->value, "Value of the key; by default the host's name and the process id"))
       ->type_name("TEXT");
   add_timeout_option(*lock, options->common);
   add_common_options(*lock, options->common);

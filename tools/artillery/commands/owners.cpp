@@ -73,8 +73,8 @@ void add_owners_command(CLI::App& app, std::optional<command>& chosen) {
   auto options = std::make_shared<owners_options>();
   CLI::App* owners = app.add_subcommand("owners", "Show which members own a key, to divide work among them");
   owners->footer(
-      R"(All agents with the same list of members show the same owners, in the same order. In a split network, each part has
-its own owners: use `artillery lock` if there must never be two. Exit code 1: no member matches.
+      R"(All agents with the same list of members show the same owners, in the same order. In a network partition, each
+part has its own owners: use `artillery lock` if there must never be two. Exit code 1: no member matches.
 
 Examples:
   artillery owners photos/7

@@ -127,7 +127,7 @@ exit_code run_write(const write_options& options) {
 exit_code run_erase_range(const erase_range_options& options) {
   control::client client{options.common.socket_path()};
   const json answer = final_reply(client, range_request_of("del_range", options.range), options.common.timeout);
-  output::table table{{"ERASED", "VERSION"}};
+  output::table table{{"DELETED", "VERSION"}};
   table.add({output::field_text(answer, "erased"), output::field_text(answer, "version")});
   output::print(options.common.format, answer, table.text());
   return exit_code::done;
@@ -148,22 +148,23 @@ void require_value(const write_options& options) {
 
 void add_put_command(CLI::App& app, std::optional<command>& chosen) {
   auto options = std::make_shared<write_options>();
-  CLI::App* put = app.add_subcommand("put", "Write an object");
+  CLI::App* put = app.add_subcommand("put", "Write a key");
   put->footer(
-      R"(Done when every replica of the chain holds the object. Exit code 5: the write may or may not have taken effect. Read
-the object, or put it again.
+      R"(Done when every replica of the chain holds the key. Exit code 5: the write may or may not have taken effect.
+Read the key, or put it again.
 
 A file or standard input above the agent's --value-size-max is sent in pieces, and becomes visible when it is whole.
+`cas`, `txn` and `append` do not accept such large values.
 
 Examples:
   artillery put limit 100
-  artillery put ticket/7 open --expires 10m
+  artillery put ticket/7 open --ttl 10m
   artillery put photo --file photo.jpg
   tar c . | artillery put backup -)");
   add_object_key(*put, options->key)->required();
   add_value(*put, *options);
-  add_parsed_option(*put, "--expires", options->expires, parse_lifetime, expected_lifetime,
-                    "Erase the object after this time")
+  add_parsed_option(*put, "--ttl,--expires", options->expires, parse_lifetime, expected_lifetime,
+                    "Time to live: delete the key after this time")
       ->type_name("DURATION");
   add_ack_option(*put, options->head_acknowledges);
   add_timeout_option(*put, options->common);
@@ -178,10 +179,10 @@ void add_cas_command(CLI::App& app, std::optional<command>& chosen) {
   auto options = std::make_shared<write_options>();
   auto absent = std::make_shared<bool>(false);
   options->what = write_options::kind::cas;
-  CLI::App* cas = app.add_subcommand(
-      "cas", "Write an object if it still has the given version, or is still absent (compare and swap)");
+  CLI::App* cas =
+      app.add_subcommand("cas", "Write a key if it still has the given version, or is still absent (compare and swap)");
   cas->footer(
-      R"(Exit code 7: the condition did not hold, and nothing changed. The message shows the version that the object has.
+      R"(Exit code 7: the condition did not hold, and nothing changed. The message shows the version that the key has.
 
 Examples:
   artillery cas lock me --absent
@@ -191,9 +192,9 @@ Examples:
   CLI::Option* version =
       add_parsed_option(
           *cas, "--version", options->expected, [](const std::string& text) { return parse_version(text); },
-          "EPOCH.PLACE as `get` shows it, such as 1.42", "Version that the object must have")
+          "EPOCH.PLACE as `get` shows it, such as 1.42", "Version that the key must have")
           ->type_name("E.S");
-  cas->add_flag("--absent", *absent, "The object must not exist")->excludes(version);
+  cas->add_flag("--absent", *absent, "The key must not exist")->excludes(version);
   add_timeout_option(*cas, options->common);
   add_common_options(*cas, options->common);
   cas->callback([options, absent, version, &chosen] {
@@ -206,10 +207,11 @@ Examples:
 void add_del_command(CLI::App& app, std::optional<command>& chosen) {
   auto options = std::make_shared<write_options>();
   options->what = write_options::kind::del;
-  CLI::App* del = app.add_subcommand("del", "Erase an object, or a range of objects; succeeds also if there is none");
+  CLI::App* del = app.add_subcommand("del", "Delete a key, or a range of keys; succeeds also if there is none");
+  del->alias("delete");
   del->footer(
-      R"(Done when the object is erased at every replica of the chain. Exit code 5: it may or may not have been erased. Run
-the command again. A range is erased in batches of 256 objects.
+      R"(Done when the key is deleted at every replica of the chain. Exit code 5: it may or may not have been deleted.
+Run the command again. A range is deleted in batches of 256 keys.
 
 Examples:
   artillery del limit
@@ -228,7 +230,7 @@ Examples:
     // An unset variable of a script must not erase everything.
     if (words->prefix == "" || words->from == "" || words->to == "")
       throw CLI::ValidationError("--prefix, --from and --to",
-                                 "an empty text would erase without a bound: expected 1 byte or more");
+                                 "an empty text would delete without a bound: expected 1 byte or more");
     chosen = make_command<run_erase_range>(erase_range_options{options->common, words->range()});
   });
 }

@@ -33,10 +33,10 @@ void add_query_command(CLI::App& app, std::optional<command>& chosen) {
   CLI::App* query =
       app.add_subcommand("query", "Send a query to the other members, and print their answers as they arrive");
   query->footer(
-      R"(Sends the query to all other members, or only to those that --named and --tag select. A member answers only while
-`artillery answer TOPIC …` or another program answers there. The command ends when all members have answered, or
+      R"(Sends the query to all other members, or only to those that --named and --tag select. A member answers only
+while `artillery answer TOPIC …` or another program answers there. The command ends when all members have answered, or
 after --timeout. Its last line shows how many members were asked, received the query, and answered. A query must fit
-into one datagram: about 1,200 bytes. Every agent answers the topic artillery.ping by itself; see `artillery
+into one datagram: about 1,200 bytes. Every agent answers the topic artillery.ping automatically; see `artillery
 reachability`.
 
 Examples:

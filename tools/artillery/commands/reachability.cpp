@@ -138,7 +138,7 @@ void add_reachability_command(CLI::App& app, std::optional<command>& chosen) {
   auto options = std::make_shared<reachability_options>();
   options->common.timeout = std::chrono::seconds{5};
   CLI::App* reachability = app.add_subcommand(
-      "reachability", "Send all members a query that each agent answers by itself, and list who did not answer");
+      "reachability", "Send all members a query that each agent answers automatically, and list who did not answer");
   reachability->footer(
       R"(Checks that messages from this agent reach each member, and that the answers come back. The states of the members
 need not show that, because all members determine them together. Exit code 1: a member that is alive or suspected

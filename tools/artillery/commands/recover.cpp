@@ -51,13 +51,13 @@ void add_recover_command(CLI::App& app, std::optional<command>& chosen) {
   auto options = std::make_shared<recover_command_options>();
   CLI::App* recover = app.add_subcommand("recover", "End an outage that the cluster cannot repair automatically");
   recover->footer(
-      R"(Use it when a chain has lost all its replicas, the majority of the voters is gone for good, or the table of many
-chains is lost. Start all agents that you can first. The command compares their copies, and refuses at an agent with a
+      R"(Use it when a chain has lost all its replicas, the majority of the voters is gone for good, or the placement
+table is lost. Start all agents that you can first. The command compares their copies, and refuses at an agent with a
 lesser one, or while the cluster can repair itself. The other agents then join automatically.
 Examples:
   artillery recover          show the copies, the step, and what may be lost
   artillery recover --yes)");
-  recover->add_flag("--yes", options->confirmed, "Recover. Without --yes only shows the plan, and exits with 8");
+  recover->add_flag("--yes", options->confirmed, "Recover. Without --yes only shows the plan, and exits with code 8");
   recover->add_flag("--other-clusters", options->other_clusters,
                     "Nodes with other keys belong to other clusters, and are not the missing agents");
   options->common.timeout = artillery::recover_options{}.timeout;

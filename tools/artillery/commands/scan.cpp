@@ -118,11 +118,11 @@ exit_code run_scan(const scan_options& options) {
 void add_scan_command(CLI::App& app, std::optional<command>& chosen) {
   auto options = std::make_shared<scan_options>();
   auto words = std::make_shared<range_words>();
-  CLI::App* scan = app.add_subcommand("scan", "List or count objects in the order of their keys");
+  CLI::App* scan = app.add_subcommand("scan", "List or count keys, in order");
   scan->footer(
-      R"(Reads page by page. Each page shows one moment; the next page may show a later one. If --limit ends the scan early,
-the command prints the cursor with which it continues. With many chains, a page shows one moment only if its prefix has
-a tag, such as {cart7}/.
+      R"(Reads page by page. Each page shows one moment; the next page may show a later one. If --limit ends the scan
+early, the command prints the cursor with which it continues. With sharding, a page shows one moment only if its prefix
+has a tag, such as {cart7}/.
 
 Examples:
   artillery scan jobs/
@@ -136,8 +136,8 @@ Examples:
     constexpr std::size_t cursor_size_max = 4096;
     return text.size() <= cursor_size_max && from_base64(text) ? std::optional{text} : std::nullopt;
   };
-  CLI::Option* count = scan->add_flag("--count", options->counts, "Print only the number of objects");
-  add_parsed_option(*scan, "--limit", options->limit, parse_limit, "a whole number, at least 1", "End after N objects")
+  CLI::Option* count = scan->add_flag("--count", options->counts, "Print only the number of keys");
+  add_parsed_option(*scan, "--limit", options->limit, parse_limit, "a whole number, at least 1", "End after N keys")
       ->type_name("N")
       ->excludes(count);
   // A loop of a script begins with an empty cursor.

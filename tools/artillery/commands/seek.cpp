@@ -52,6 +52,7 @@ void add_seek_command(CLI::App& app, std::optional<command>& chosen) {
   CLI::App* seek = app.add_subcommand("seek", "Find one service, and print its address");
   seek->footer(
       R"(Prints the address as HOST:PORT. If several services answer, prefers the one with the lowest load. Needs no agent.
+For a service on the same host, the address may be on loopback.
 
 )" + provider_help() +
       R"(

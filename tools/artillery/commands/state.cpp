@@ -244,7 +244,7 @@ void add_map_ttl(CLI::App& app, state_write_options& options) {
     const auto ttl = parse_lifetime(text);
     return ttl && *ttl <= map_ttl_max ? ttl : std::nullopt;
   };
-  add_parsed_option(app, "--ttl", options.ttl, parse,
+  add_parsed_option(app, "--ttl,--expires", options.ttl, parse,
                     "1ms to " + std::to_string(map_ttl_max / std::chrono::days{1}) + "d, such as 30s, 10m, 7d",
                     "Time after which each key that is set expires, unless it is set again; by default never")
       ->type_name("DURATION");
@@ -272,7 +272,8 @@ void add_state_put(CLI::App& state, std::optional<command>& chosen) {
 
 void add_state_del(CLI::App& state, std::optional<command>& chosen) {
   auto options = std::make_shared<state_write_options>();
-  CLI::App* del = state.add_subcommand("del", "Erase keys from the agent's own map; succeeds also if they are absent");
+  CLI::App* del = state.add_subcommand("del", "Delete keys from the agent's own map; succeeds also if they are absent");
+  del->alias("delete");
   CLI::Option* keys = add_words(*del, "KEY", "The keys")->required();
   add_timeout_option(*del, options->common);
   add_common_options(*del, options->common);
@@ -290,7 +291,7 @@ void add_state_write(CLI::App& state, std::optional<command>& chosen) {
   };
   CLI::Option* texts = allow_any_text(add("--put", "KEY VALUE", 2, "Set a key"));
   CLI::Option* files = add("--put-file", "KEY FILE", 2, "Set a key to the content of a file; - is standard input");
-  CLI::Option* erased = allow_any_text(add("--del", "KEY", 1, "Erase a key"));
+  CLI::Option* erased = allow_any_text(add("--del", "KEY", 1, "Delete a key"));
   add_map_ttl(*write, *options);
   add_timeout_option(*write, options->common);
   add_common_options(*write, options->common);
@@ -367,10 +368,14 @@ void add_state_maps(CLI::App& state, std::optional<command>& chosen) {
 }  // namespace
 
 void add_state_command(CLI::App& app, std::optional<command>& chosen) {
-  CLI::App* state = app.add_subcommand("state", "Share keys and values with all members, also in a split network");
+  CLI::App* state = app.add_subcommand("state", "Share keys and values with all members, also in a network partition");
   state->footer(
       R"(Each agent writes only its own map, and reads its copies of all others. This needs no chain and no majority. A write
-does not wait for other members. With --dir, an agent keeps its map over a restart.
+does not wait for other members. With --dir, an agent keeps its map over a restart, and a write is durable when the
+command returns. After exit code 5, no member sees the write, but it may appear after a restart.
+
+If the agent's copy of a map is incomplete and lacks the key, `get` exits with code 1 instead of 6. A slow `watch`
+skips versions, but always receives the newest one.
 
 A key has up to 256 bytes, and a value up to 256 KiB. A map has up to 2 MiB and 32,768 keys.
 

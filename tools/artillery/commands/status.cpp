@@ -221,18 +221,18 @@ void list_only_chain(output::listing& listing, const json& status) {
   if (replica.value("epoch", std::uint64_t{0}) > 0) {
     listing.add("last", field_text(replica, "last"));
     listing.add("commit", field_text(replica, "commit"));
-    listing.add("dirty", field_text(replica, "dirty_objects") + " objects");
+    listing.add("dirty", field_text(replica, "dirty_objects") + " keys");
   }
   if (const json log = status.value("log", json{}); log.is_object()) list_log(listing, log);
   if (chain.contains("epoch")) listing.add("writes", writes_text(status));
-  for (const json& one : status.value("figures", json::array())) listing.add("machine", figures_text(one));
+  for (const json& one : status.value("figures", json::array())) listing.add("replica", figures_text(one));
 }
 
 void list_many_chains(output::listing& listing, const json& status) {
   listing.add("members", field_text(status, "members") + " present");
   listing.add("state", chain_state_line(status));
   list_problems(listing, status);
-  listing.add("chains", chains_summary(status.at("chains")));
+  listing.add("shards", chains_summary(status.at("chains")));
   if (!status.at("chain").contains("epoch")) return;
   listing.add("root", replicas_text(status));
   listing.add("voters", voters_text(status));
@@ -261,8 +261,12 @@ exit_code run_status(const status_options& options) {
 
 void add_status_command(CLI::App& app, std::optional<command>& chosen) {
   auto options = std::make_shared<status_options>();
-  CLI::App* status = app.add_subcommand("status", "Show the state of the agent and its chains");
-  status->footer(R"(Examples:
+  CLI::App* status = app.add_subcommand("status", "Show the state of the agent and its cluster");
+  status->footer(
+      R"(With sharding, the numbers of keys include the pieces of large values. Above 16 shards, only those that move or
+lack copies are listed; `artillery chain status` lists all.
+
+Examples:
   artillery status
   artillery status --wait --timeout 1m        wait until the agent serves reads and writes
   artillery status -o json | jq .replica.commit)");

@@ -33,7 +33,7 @@ std::string result_text(artillery::replication::transaction::operation::kind wha
   using kind = artillery::replication::transaction::operation::kind;
   switch (what) {
     case kind::put: return "written";
-    case kind::erase: return number == 0 ? "was absent" : "erased";
+    case kind::erase: return number == 0 ? "was absent" : "deleted";
     case kind::add: return std::to_string(number);
     case kind::append: return std::to_string(number) + " bytes";
     case kind::set_lifetime: return number == 0 ? "unchanged" : "changed";
@@ -80,25 +80,25 @@ version. Each of the two lists may name a key only once. Exit code 7: a conditio
 Examples:
   artillery txn --put a 1 --put b 2 --del c
   artillery txn --if-version stock 1.42 --if-absent order/7 --add stock -1 --put order/7 open --else --add conflicts 1
-  artillery txn --if-absent leader --put leader me --expires 30s)";
+  artillery txn --if-absent leader --put leader me --ttl 30s)";
 
 struct txn_option {
-  const char* name;
+  std::string_view names;  ///< the name, and its aliases after commas
   const char* arguments;
   int count;
   const char* description;
 };
 
 constexpr std::array<txn_option, 9> txn_options{{
-    {"--if-version", "KEY E.S", 2, "Condition: the object has this version"},
-    {"--if-absent", "KEY", 1, "Condition: the object does not exist"},
-    {"--if-present", "KEY", 1, "Condition: the object exists"},
-    {"--put", "KEY VALUE", 2, "Write an object"},
-    {"--expires", "DURATION", 1, "Erase the object of the --put before it after this time"},
-    {"--del", "KEY", 1, "Erase an object"},
+    {"--if-version", "KEY E.S", 2, "Condition: the key has this version"},
+    {"--if-absent", "KEY", 1, "Condition: the key does not exist"},
+    {"--if-present", "KEY", 1, "Condition: the key exists"},
+    {"--put", "KEY VALUE", 2, "Write a key"},
+    {"--ttl,--expires", "DURATION", 1, "Delete the key of the --put before it after this time"},
+    {"--del", "KEY", 1, "Delete a key"},
     {"--add", "KEY N", 2, "Add a number, which may be negative, to a counter"},
     {"--append", "KEY VALUE", 2, "Append to a value"},
-    {"--set-expiry", "KEY DURATION", 2, "Erase an existing object after this time, or `never`"},
+    {"--set-ttl,--set-expiry", "KEY DURATION", 2, "Delete an existing key after this time, or `never`"},
 }};
 
 /// One use of an option.
@@ -130,7 +130,7 @@ std::vector<txn_step> txn_steps(const CLI::App& app) {
     const std::string name = option->get_name();
     if (name == "--else") steps.push_back({name, {}});
     for (const txn_option& known : txn_options) {
-      if (name != known.name) continue;
+      if (name != known.names.substr(0, known.names.find(','))) continue;
       const std::size_t at = used[option]++;
       if (at % static_cast<std::size_t>(known.count) == 0) steps.push_back({name, {}});
       steps.back().words.push_back(option->results().at(at));
@@ -148,21 +148,20 @@ artillery::replication::transaction transaction_from(const std::vector<txn_step>
     const std::string& name = step.name;
     if (is_after_else && (name == "--else" || name.starts_with("--if-")))
       throw CLI::ValidationError(name, "only operations may follow --else");
-    if (name == "--expires" && (i == 0 || steps[i - 1].name != "--put"))
+    if (name == "--ttl" && (i == 0 || steps[i - 1].name != "--put"))
       throw CLI::ValidationError(name, "expected --put KEY VALUE right before it");
     if (name == "--if-version")
       made.if_version(step.key(), step.last(parse_version, "EPOCH.PLACE as `get` shows it, such as 1.42"));
     if (name == "--if-absent") made.if_absent(step.key());
     if (name == "--if-present") made.if_present(step.key());
     if (name == "--put") {
-      const bool expires = i + 1 < steps.size() && steps[i + 1].name == "--expires";
+      const bool expires = i + 1 < steps.size() && steps[i + 1].name == "--ttl";
       made.put(step.key(), step.words.back(), expires ? steps[i + 1].lifetime() : lifetime{});
     }
     if (name == "--del") made.erase(step.key());
     if (name == "--add") made.add(step.key(), step.last(parse_amount, expected_amount));
     if (name == "--append") made.append(step.key(), step.words.back());
-    if (name == "--set-expiry")
-      made.set_lifetime(step.key(), step.words.back() == "never" ? lifetime{} : step.lifetime());
+    if (name == "--set-ttl") made.set_lifetime(step.key(), step.words.back() == "never" ? lifetime{} : step.lifetime());
     if (name == "--else") {
       made.otherwise();
       is_after_else = true;
@@ -183,10 +182,10 @@ void add_write_options(CLI::App& app, transaction_options& options) {
 
 void add_txn_command(CLI::App& app, std::optional<command>& chosen) {
   auto options = std::make_shared<transaction_options>();
-  CLI::App* txn = app.add_subcommand("txn", "Change several objects together, if conditions hold (transaction)");
+  CLI::App* txn = app.add_subcommand("txn", "Change several keys together, if conditions hold (transaction)");
   txn->footer(txn_footer);
   for (const txn_option& one : txn_options)
-    allow_any_text(txn->add_option(one.name))
+    allow_any_text(txn->add_option(std::string{one.names}))
         ->description(one.description)
         ->type_name(one.arguments)
         ->type_size(one.count)
@@ -207,7 +206,7 @@ void add_add_command(CLI::App& app, std::optional<command>& chosen) {
   auto amount = std::make_shared<std::int64_t>(1);
   options->is_single = true;
   CLI::App* add = app.add_subcommand("add", "Add to a counter, and print the sum");
-  add->footer(R"(A counter is a signed 64-bit number in decimal digits. An absent object counts as 0.
+  add->footer(R"(A counter is a signed 64-bit number in decimal digits. An absent key counts as 0.
 
 Examples:
   artillery add visits
@@ -229,7 +228,7 @@ void add_append_command(CLI::App& app, std::optional<command>& chosen) {
   auto value = std::make_shared<std::string>();
   options->is_single = true;
   CLI::App* append = app.add_subcommand("append", "Append to a value, and print its new size");
-  append->footer(R"(An absent object counts as empty.
+  append->footer(R"(An absent key counts as empty.
 
 Examples:
   artillery append visitors "anna,")");

@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "command_line/usage_errors.hpp"
 #include "command_line/verbatim_words.hpp"
 #include "commands/agent.hpp"
 #include "config/settings.hpp"
@@ -40,8 +41,9 @@ struct agent_definitions {
   CLI::App* agent = nullptr;
 };
 
+/// Of several names, the last is the oldest. The JSON of `config check` and `reload` keeps it.
 const std::string& setting_name(const CLI::Option& option) {
-  return option.get_lnames().front();
+  return option.get_lnames().back();
 }
 
 bool is_switch(const CLI::Option& option) {
@@ -66,7 +68,7 @@ public:
 
   void check(const setting& given) {
     CLI::Option& option = option_of(given);
-    const auto [first, is_first] = lines_.emplace(given.name, given.line);
+    const auto [first, is_first] = lines_.emplace(setting_name(option), given.line);
     if (!is_first && !is_repeatable(option)) {
       throw mistake(path_, given.line,
                     given.name + " is already set in line " + std::to_string(first->second) + ": remove one of them");
@@ -84,8 +86,10 @@ private:
   CLI::Option& option_of(const setting& given) {
     std::vector<std::string> names;
     for (CLI::Option* option : scratch_.settable()) {
-      if (setting_name(*option) == given.name) return *option;
-      names.push_back(setting_name(*option));
+      for (const std::string& name : option->get_lnames()) {
+        if (name == given.name) return *option;
+        names.push_back(name);
+      }
     }
     if (given.name == "config") throw mistake(path_, given.line, "a configuration file cannot name another one");
     const std::string meant = similar_name(given.name, names);
@@ -142,14 +146,15 @@ std::set<std::string> named_by(const std::vector<std::string>& words) {
 void apply_settings(const std::vector<setting>& settings, agent_definitions& to, config_source& source) {
   const std::set<std::string> overriding = named_by(source.words);
   for (const setting& given : settings) {
-    if (overriding.contains(given.name)) {
-      source.overridden.insert(given.name);
+    CLI::Option* option = to.agent->get_option("--" + given.name);
+    const std::string& name = setting_name(*option);
+    if (overriding.contains(name)) {
+      source.overridden.insert(name);
       continue;
     }
-    CLI::Option* option = to.agent->get_option("--" + given.name);
     // To CLI11, a flag that is false still excludes other options.
     if (is_switch(*option) && parse_switch(given.values.front().text) == false) continue;
-    source.lines.emplace(given.name, given.line);
+    source.lines.emplace(name, given.line);
     for (const setting_value& value : given.values)
       option->add_result(is_switch(*option) ? "true" : marked(value.text));
   }
@@ -170,7 +175,7 @@ agent_options read_agent_options(const std::string& path, const std::vector<std:
     apply_settings(settings, all, source);
     all.parse(words);
   } catch (const CLI::ParseError& refused) {
-    throw located(source, failure{exit_code::wrong_use, without_marks(refused.what())});
+    throw located(source, failure{exit_code::wrong_use, text_with_remedy(refused)});
   }
   for (const CLI::Option* option : all.settable()) {
     std::vector<std::string>& values = source.values[setting_name(*option)];
@@ -184,9 +189,12 @@ agent_options read_agent_options(const std::string& path, const std::vector<std:
 
 failure located(const config_source& source, const failure& failed) {
   const std::string text = failed.what();
+  const agent_definitions known{true};
   for (std::size_t at = text.find("--"); at != std::string::npos; at = text.find("--", at + 2)) {
     const std::size_t end = std::min(text.find_first_not_of("abcdefghijklmnopqrstuvwxyz-", at), text.size());
-    const auto line = source.lines.find(text.substr(at + 2, end - at - 2));
+    const CLI::Option* option = known.agent->get_option_no_throw(text.substr(at, end - at));
+    if (option == nullptr) continue;
+    const auto line = source.lines.find(setting_name(*option));
     if (line != source.lines.end()) return {failed.code(), mistake(source.path, line->second, text).what()};
   }
   return failed;

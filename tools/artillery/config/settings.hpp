@@ -7,7 +7,7 @@
 
 #include "exit_code.hpp"
 
-/// The agent's configuration file. docs/reference/configuration.md describes it.
+/// The agent's configuration file. docs/operating/agent.md describes it.
 namespace tool::config {
 
 inline constexpr std::size_t file_size_max = std::size_t{1} << 20U;

@@ -233,7 +233,7 @@ message client::exchange(const std::string& bytes, bool writes, artillery::durat
   } catch (const failure& lost) {
     if (!writes || (lost.code() != exit_code::unreachable && lost.code() != exit_code::timed_out)) throw;
     throw failure{exit_code::outcome_unknown,
-                  std::string{lost.what()} + ". The write may or may not have happened: read the object to find out"};
+                  std::string{lost.what()} + ". The write may or may not have happened: read the key to find out"};
   }
   require_ok(reply.head);
   return reply;

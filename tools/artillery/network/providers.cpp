@@ -59,7 +59,8 @@ constexpr std::array kinds{
                   },
                   false},
 #ifdef ARTILLERY_HAS_DHT
-    provider_kind{"dht", "HOST:PORT,...", "a distributed hash table, which these nodes are part of",
+    provider_kind{"dht", "HOST:PORT,...",
+                  "the distributed hash table of these nodes; $ARTILLERY_DHT_SECRET keeps outsiders out",
                   [](const std::string& nodes, const interface_list&) {
                     dht_options options;
                     std::istringstream list{nodes};

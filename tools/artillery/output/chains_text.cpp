@@ -85,7 +85,7 @@ std::string chain_state_text(const json& chain, const json& chains, const host_n
 std::string table_of_chains(const std::vector<const json*>& rows, const json& chains) {
   const host_names names = names_of_hosts(chains);
   const bool has_figures = was_surveyed(chains);
-  output::table table{{"CHAIN", "REPLICAS", "COPIES", "OBJECTS", "MEMORY", "DISK", "STATE"}};
+  output::table table{{"SHARD", "REPLICAS", "COPIES", "KEYS", "MEMORY", "DISK", "STATE"}};
   for (const json* chain : rows) {
     std::vector<std::string> cells{field_text(*chain, "index"), host_list_text(chain->at("replicas"), names, " → "),
                                    field_text(*chain, "copies") + '/' + field_text(chains, "copies")};
@@ -121,7 +121,7 @@ std::string chains_summary(const json& chains) {
   return field_text(chains, "count") + " with " + field_text(chains, "copies") +
          (figure_of(chains, "copies") == 1 ? " copy; " : " copies; ") + std::to_string(moving) + " moving, " +
          std::to_string(lacking) + " short of copies" +
-         (was_surveyed(chains) ? "; " + std::to_string(objects) + " objects" : "");
+         (was_surveyed(chains) ? "; " + std::to_string(objects) + " keys" : "");
 }
 
 std::string hosts_table(const json& chains) {
@@ -130,7 +130,7 @@ std::string hosts_table(const json& chains) {
   std::ranges::sort(nodes, {}, [](const json& node) {
     return std::tuple{field_text(node, "name").size(), field_text(node, "name"), field_text(node, "id")};
   });
-  output::table table{{"NODE", "ID", "ZONE", "REPLICAS", "HEADS", "OBJECTS", "MEMORY", "DISK", "STATE"}};
+  output::table table{{"NODE", "ID", "ZONE", "REPLICAS", "HEADS", "KEYS", "MEMORY", "DISK", "STATE"}};
   for (const json& node : nodes) {
     std::vector<std::string> cells{field_text(node, "name"), field_text(node, "id").substr(0, 8),
                                    field_text(node, "zone"), field_text(node, "replicas"), field_text(node, "heads")};
@@ -158,7 +158,7 @@ std::string short_chains_table(const json& chains) {
       rows, {}, [](const json* chain) { return std::pair{figure_of(*chain, "copies"), figure_of(*chain, "index")}; });
   rows.resize(std::min(rows.size(), short_table_rows_max));
   return (rows.empty() ? "" : table_of_chains(rows, chains)) + "`artillery chain status` lists all " +
-         std::to_string(all.size()) + " chains.\n";
+         std::to_string(all.size()) + " shards.\n";
 }
 
 }  // namespace tool

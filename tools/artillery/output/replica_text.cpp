@@ -48,14 +48,14 @@ std::string writes_text(const nlohmann::json& status) {
 
 std::string copy_progress(const nlohmann::json& replica) {
   const auto received = replica.value("objects_received", std::uint64_t{0});
-  std::string text = received == 0 ? "" : ", " + std::to_string(received) + " objects copied so far";
+  std::string text = received == 0 ? "" : ", " + std::to_string(received) + " keys copied so far";
   if (const int percent = replica.value("copied_percent", 0); percent != 0)
     text += " (" + std::to_string(percent) + " %" + copy_outlook(replica) + ")";
   for (const nlohmann::json& one : replica.value("learners", nlohmann::json::array())) {
     if (!one.value("connected", false)) continue;
     text += one.value("has_checkpoint", false)
                 ? "; a learner lacks " + std::to_string(one.value("lag", std::uint64_t{0})) + " writes"
-                : "; a learner has " + std::to_string(one.value("copied_percent", 0)) + " % of the objects";
+                : "; a learner has " + std::to_string(one.value("copied_percent", 0)) + " % of the data";
     text += copy_outlook(one);
   }
   return text;

@@ -21,4 +21,37 @@ namespace tool::pages {
 /// The first clause of the option's description.
 [[nodiscard]] std::string summary_of(const CLI::Option& option);
 
+/// Returns true for the options that all commands with an agent have.
+[[nodiscard]] bool is_common(const CLI::Option& option);
+
+/// Options below one title.
+struct option_group {
+  std::string title;  ///< empty for the options that belong to no group
+  std::vector<const CLI::Option*> options;
+};
+
+/// Returns the options of a command, except the common ones.
+[[nodiscard]] std::vector<option_group> groups_of_options(const CLI::App& command);
+
+/// Returns the arguments as they follow the name of the command, such as ` KEY [VALUE]`.
+[[nodiscard]] std::string usage_of(const CLI::App& command);
+
+/// Returns the description with the default value.
+[[nodiscard]] std::string description_of(const CLI::Option& option);
+/// Returns the description with the aliases.
+[[nodiscard]] std::string description_of(const CLI::App& command);
+
+/// Returns the text at the end of a command's help, unless the command has only inherited it.
+[[nodiscard]] std::string own_footer_of(const CLI::App& command);
+
+/// A paragraph, or an entry of a list.
+struct block {
+  std::string head;  ///< of an entry of a list; empty for a paragraph
+  std::string text;
+};
+
+/// Splits the free text of a help page. Lines that begin with two blanks are entries of a list. Their explanation
+/// follows after at least two blanks, and continues in lines that begin with more blanks.
+[[nodiscard]] std::vector<block> blocks_of(const std::string& text);
+
 }  // namespace tool::pages

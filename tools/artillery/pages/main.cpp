@@ -1,5 +1,5 @@
-// Writes the manual page and the completion scripts of `artillery`, which are installed with the command. They are made
-// from the definitions that parse the command line, so they always agree with it.
+// Writes the manual page, the completion scripts and the reference page of `artillery`. They are made from
+// the definitions that parse the command line, so they always agree with it.
 #include <cstdio>
 #include <map>
 #include <string>
@@ -7,6 +7,7 @@
 #include "command_line/program.hpp"
 #include "pages/completion.hpp"
 #include "pages/manual_page.hpp"
+#include "pages/reference_page.hpp"
 
 namespace {
 
@@ -23,10 +24,12 @@ int main(int count, char** words) {
   const std::map<std::string, std::string (*)(const CLI::App&)> pages{{"artillery.1", tool::pages::manual_page},
                                                                       {"artillery.bash", tool::pages::bash_completion},
                                                                       {"_artillery", tool::pages::zsh_completion},
-                                                                      {"artillery.fish", tool::pages::fish_completion}};
+                                                                      {"artillery.fish", tool::pages::fish_completion},
+                                                                      {"commands.md", tool::pages::reference_page}};
   const auto page = count == 2 ? pages.find(words[1]) : pages.end();
   if (page == pages.end()) {
-    std::fputs("usage: artillery_pages artillery.1 | artillery.bash | _artillery | artillery.fish\n", stderr);
+    std::fputs("usage: artillery_pages artillery.1 | artillery.bash | _artillery | artillery.fish | commands.md\n",
+               stderr);
     return 2;
   }
   std::optional<tool::command> chosen;

@@ -1,12 +1,10 @@
 #include "pages/manual_page.hpp"
 
 #include <cctype>
-#include <sstream>
 #include <vector>
 
 #include "artillery/version.hpp"
 #include "command_line/program.hpp"
-#include "command_line/shared_options.hpp"
 #include "pages/description.hpp"
 
 namespace tool::pages {
@@ -15,8 +13,8 @@ namespace {
 
 constexpr const char* introduction =
     "An agent is a process that finds the other agents of its cluster, tracks which of them are alive, and replicates "
-    "objects to some of them. `artillery agent` runs one. The other commands talk to an agent on the same host over "
-    "a Unix socket, except `discover`, `announce` and `seek`, which need no agent.";
+    "a key-value store to some of them, with optional sharding. `artillery agent` runs one. The other commands talk to "
+    "an agent on the same host over a Unix socket, except `discover`, `announce` and `seek`, which need no agent.";
 
 constexpr const char* files = R"(  $XDG_RUNTIME_DIR/artillery/NAME@CLUSTER.sock    Socket of an agent.
   /tmp/artillery-UID/NAME@CLUSTER.sock    The same if XDG_RUNTIME_DIR names no directory.
@@ -58,36 +56,6 @@ std::string italic(const std::string& text) {
   return "\\fI" + escaped(text) + "\\fR";
 }
 
-struct block {
-  std::string head;  ///< of an entry of a list; empty for a paragraph
-  std::string text;
-};
-
-/// Splits the free text of a help page. Lines that begin with two blanks are entries of a list. Their explanation
-/// follows after at least two blanks, and continues in lines that begin with more blanks.
-std::vector<block> blocks_of(const std::string& text) {
-  std::vector<block> blocks;
-  std::istringstream lines{text};
-  bool begins = true;
-  for (std::string one; std::getline(lines, one);) {
-    const std::size_t indent = one.find_first_not_of(' ');
-    if (indent == std::string::npos) {
-      begins = true;
-    } else if (indent == 2) {
-      const std::size_t gap = one.find("  ", indent);
-      const std::size_t next = one.find_first_not_of(' ', gap);
-      blocks.push_back({one.substr(indent, gap - indent), next == std::string::npos ? "" : one.substr(next)});
-      begins = true;
-    } else if (begins && indent == 0) {
-      blocks.push_back({{}, one});
-      begins = false;
-    } else {
-      blocks.back().text += ' ' + one.substr(indent);
-    }
-  }
-  return blocks;
-}
-
 std::string paragraph(const std::string& text) {
   return ".PP\n" + line(text);
 }
@@ -120,33 +88,21 @@ std::string formatted(const std::string& text, std::string (*heading)(const std:
   return out;
 }
 
-bool is_common(const CLI::Option& option) {
-  return option.get_group() == common_options_group;
-}
-
 std::string option_entry(const CLI::Option& option) {
   std::string head;
   for (const std::string& name : names_of(option)) head += (head.empty() ? "" : ", ") + bold(name);
   if (!is_flag(option)) head += ' ' + italic(option.get_type_name());
-  std::string text = option.get_description();
-  if (!is_flag(option) && !option.get_default_str().empty()) text += " (default " + option.get_default_str() + ")";
-  return ".TP\n" + head + '\n' + line(text + '.');
+  return ".TP\n" + head + '\n' + line(description_of(option) + '.');
 }
 
 /// `artillery put KEY [VALUE]`, and all that its help page says.
 std::string command_section(const CLI::App& command, const std::string& words) {
-  std::string out = ".SS " + escaped(words);
-  for (const CLI::Option* argument : arguments_of(command)) {
-    const std::string name = argument->get_name(true);
-    const std::string shown = argument->get_items_expected_max() > 1 ? name + "..." : name;
-    out += ' ' + (argument->get_required() ? shown : '[' + shown + ']');
+  std::string out = ".SS " + escaped(words) + usage_of(command) + '\n' + line(description_of(command) + '.');
+  for (const option_group& group : groups_of_options(command)) {
+    if (!group.title.empty()) out += paragraph(group.title + ':');
+    for (const CLI::Option* option : group.options) out += option_entry(*option);
   }
-  out += '\n' + line(command.get_description() + '.');
-  for (const CLI::Option* option : options_of(command)) {
-    if (!is_common(*option)) out += option_entry(*option);
-  }
-  // A command without a footer of its own has inherited one.
-  if (command.get_footer() != command.get_parent()->get_footer()) out += formatted(command.get_footer(), paragraph);
+  out += formatted(own_footer_of(command), paragraph);
   for (const CLI::App* each : commands_of(command)) out += command_section(*each, words + ' ' + each->get_name());
   return out;
 }
@@ -174,8 +130,12 @@ std::string manual_page(const CLI::App& program) {
   out += ".SH SYNOPSIS\n" + bold("artillery") + ' ' + italic("command") + " [" + italic("option") + " ...]\n.br\n" +
          bold("artillery") + " [" + italic("command") + "] " + bold("--help") + '\n';
   out += ".SH DESCRIPTION\n" + line(introduction);
-  out += ".SH COMMANDS\n";
-  for (const CLI::App* command : commands) out += command_section(*command, command->get_name());
+  std::string group;
+  for (const CLI::App* command : commands) {
+    if (command->get_group() != group) out += section("Commands: " + command->get_group() + ':');
+    group = command->get_group();
+    out += command_section(*command, command->get_name());
+  }
   out += common_sections(*commands.front());
   out += ".SH FILES\n" + formatted(files, paragraph);
   out += formatted(program.get_footer(), section);

@@ -91,7 +91,7 @@ void describe_cluster(conversation& in, const arguments& request) {
   if (found == cluster_subcommands.end())
     throw command_error{"ERR unknown subcommand '" + std::string{request[1]} +
                         "': CLUSTER supports INFO, KEYSLOT, MYID, NODES, REPLICAS, SHARDS and SLOTS. `artillery "
-                        "status` shows the chains"};
+                        "status` shows the shards"};
   if (request.size() != found->words) throw command_error{wrong_arity("cluster|" + std::string{found->name})};
   in.reply([&](reply_writer to) { found->write(to, shard_node{in}, request); });
 }

@@ -57,7 +57,7 @@ void reply_to_put(std::error_code outcome, reply_writer to) {
 
 void explain_partial(std::error_code why, reply_writer to, std::uint64_t erased) {
   if (erased == 0) return explain(why, to);
-  to.error("ERR only a part of the keys was erased, at least " + std::to_string(erased) + ": " + why.message());
+  to.error("ERR only a part of the keys was deleted, at least " + std::to_string(erased) + ": " + why.message());
 }
 
 }  // namespace tool::redis

@@ -159,7 +159,7 @@ void flush_keys(conversation& in, const arguments& request) {
       finish(error, [&](reply_writer to) {
         if (error && of.has_many_chains())
           return static_cast<void>(to.error(
-              "ERR only a part of the keys was erased, or none, since a chain has failed (see `artillery status`): " +
+              "ERR only a part of the keys was deleted, or none, since a shard has failed (see `artillery status`): " +
               error.message()));
         error ? explain_partial(error, to, result.erased) : static_cast<void>(to.simple("OK"));
       });

@@ -123,7 +123,7 @@ function replicaFacts(state, id, role) {
     const bar = Object.assign(make("progress"), {max: 100, value: learner.copied_percent, ariaLabel: "Copied"});
     return [fact("Copied", `${learner.copied_percent} %`), bar];
   }
-  if (id === state.id && role === "learner") return fact("Copied", counted(replica.objects_received, "object"));
+  if (id === state.id && role === "learner") return fact("Copied", counted(replica.objects_received, "key"));
   if (id === state.id) {
     return [fact("Committed", counted(replica.commit, "record")),
             fact("Commit lag", counted(replica.last - replica.commit, "record")), fact("Lease", leaseText(state))];
@@ -227,8 +227,8 @@ function showChains(state) {
                 make("td", names(chain.replicas, " → ")), make("td.wide", from.length + to.length > 0 ? move : "–"),
                 usageCells(chain, isSurveyed && chain.copies > 0));
   }));
-  fill(byId("chains-summary"), `${counted(chains.length, "chain")} of ${copies} · ${chains.filter(chain => chain.moving).length} moving`,
-       isSurveyed && ` · ${counted(sum(chains, "objects"), "object")}`, hiddenRows(chains));
+  fill(byId("chains-summary"), `${counted(chains.length, "shard")} of ${copies} · ${chains.filter(chain => chain.moving).length} moving`,
+       isSurveyed && ` · ${counted(sum(chains, "objects"), "key")}`, hiddenRows(chains));
 }
 
 // ---- shared state ----

@@ -60,9 +60,9 @@ public:
   std::vector<std::string> run() {
     // A scenario is left out if it would only repeat the fault of an earlier one.
     const bool applies =
-        passes("a new machine", "Report a bad entry in its result, and keep the index of each entry",
+        passes("a new state machine", "Report a bad entry in its result, and keep the index of each entry",
                [&] { apply_all(1); }) &&
-        passes("a second machine with the same entries",
+        passes("a second state machine with the same entries",
                "Results and digests must not depend on the time, on chance, or on addresses", [&] { apply_all(1); }) &&
         passes("entries in groups", "The outcome must not depend on how entries are grouped", [&] {
           for (const std::size_t group : {end_, std::size_t{2}, draw(2, end_)}) apply_all(group);
@@ -71,8 +71,9 @@ public:
     const auto& digests = reference_.digests;
     if (digests.front() && std::equal(digests.begin() + 1, digests.end(), digests.begin()))
       faults_.emplace_back("digest never changes. Hash the whole state, and give entries that change it");
-    const bool reopens = passes("a reopened machine", "Store the state with its index, and read both at the start",
-                                [&] { check_reopening(); });
+    const bool reopens =
+        passes("a reopened state machine", "Store the state with its index, and read both at the start",
+               [&] { check_reopening(); });
     check_snapshots(reopens);
     if (faults_.empty()) check_folders();
     if (faults_.empty()) check_digests();
@@ -125,24 +126,24 @@ private:
   }
 
   void check_snapshots(bool reopens) {
-    const bool loads = passes("a machine that writes snapshots", "write_snapshot must not change the state",
+    const bool loads = passes("a state machine that writes snapshots", "write_snapshot must not change the state",
                               [&] { take_samples(); }) &&
-                       passes("a snapshot in an empty machine", "A snapshot must hold the whole state", [&] {
+                       passes("a snapshot in an empty state machine", "A snapshot must hold the whole state", [&] {
                          for (const sample_snapshot& each : samples_) load_and_finish(each, 0);
                        });
     if (!loads) return;
     const char* const replace = "load_snapshot must replace the whole state, and the index";
-    const bool replaces = passes("a snapshot in an older machine", replace, [&] {
+    const bool replaces = passes("a snapshot in an older state machine", replace, [&] {
       for (const sample_snapshot& each : samples_)
         load_and_finish(each, draw(1, std::max<std::size_t>(each.index - 1, 1)));
     });
     if (replaces) {
-      passes("a snapshot in a newer machine", replace, [&] {
+      passes("a snapshot in a newer state machine", replace, [&] {
         for (const sample_snapshot& each : samples_) load_and_finish(each, end_);
       });
     }
     if (reopens) {
-      passes("a machine that is reopened after load_snapshot", "Store the loaded state with its index", [&] {
+      passes("a state machine that is reopened after load_snapshot", "Store the loaded state with its index", [&] {
         checked_machine loaded = open_at(0);
         loaded.load(samples_.front());
         loaded.reopen();
@@ -154,7 +155,7 @@ private:
              [&] { check_history_id(); });
     passes("a snapshot that resumes applying",
            "Call resume_applying only when later entries cannot change the snapshot", [&] { check_resuming(); });
-    passes("a machine whose snapshot found the disk full", "End transactions also if the writer throws",
+    passes("a state machine whose snapshot found the disk full", "End transactions also if the writer throws",
            [&] { check_full_disk(); });
   }
 
@@ -171,9 +172,9 @@ private:
         each.finish();
         each.reopen();
       };
-      passes(keeps_folder ? "a machine that is reopened beside a snapshot's folder"
-                          : "a machine after a snapshot's folder was deleted",
-             "Keep hard links or copies of the files in the machine's own folder", [&] {
+      passes(keeps_folder ? "a state machine that is reopened beside a snapshot's directory"
+                          : "a state machine after a snapshot's directory was deleted",
+             "Keep hard links or copies of the files in the state machine's own directory", [&] {
                checked_machine source = open_at(found->index);
                checked_machine target = open_at(0);
                target.load(source.snapshot(options_.directory));
@@ -197,7 +198,7 @@ private:
            "Call resume_applying only when later entries and snapshots cannot affect the digest", [&] {
              for (const std::size_t index : std::set<std::size_t>{1, end_ / 2}) check_resumed_digest(index);
            });
-    passes("a machine whose digest was cancelled", "End transactions also if report_progress throws",
+    passes("a state machine whose digest was cancelled", "End transactions also if report_progress throws",
            [&] { check_cancelled_digest(); });
   }
 

@@ -22,7 +22,8 @@ std::string quoted_result(const bytes& result) {
 void reference_run::expect_digest(std::size_t index, std::optional<std::uint64_t> digest) {
   if (index == digests.size()) digests.push_back(digest);
   if (digest && digests.at(index) && digest != digests[index])
-    throw machine_fault{"the digest at index " + std::to_string(index) + " differs from that of the first machine"};
+    throw machine_fault{"the digest at index " + std::to_string(index) +
+                        " differs from that of the first state machine"};
 }
 
 checked_machine::checked_machine(const machine_opener& opener, std::size_t number, reference_run& reference,
@@ -40,7 +41,7 @@ checked_machine::checked_machine(const machine_opener& opener, std::size_t numbe
 void checked_machine::open() {
   machine_.reset();
   machine_ = opener_(number_);
-  if (!machine_) throw machine_fault{"the opener returns no machine", "Return one for each number"};
+  if (!machine_) throw machine_fault{"the opener returns no state machine", "Return one for each number"};
   static_cast<void>(machine_->sync());  // as the log does at its start
 }
 

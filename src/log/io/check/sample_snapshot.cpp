@@ -36,7 +36,7 @@ watched_folder::watched_folder(const std::string& parent) {
   root_ = place + "/artillery-check-XXXXXX";
   if (::mkdtemp(root_.data()) != nullptr) return;
   const std::error_code error = net::last_file_error();
-  throw machine_fault{"the check cannot create a folder in " + place + ": " + error.message(),
+  throw machine_fault{"the check cannot create a directory in " + place + ": " + error.message(),
                       "Set machine_check_options::directory to a writable directory"};
 }
 
@@ -47,7 +47,7 @@ watched_folder::~watched_folder() {
 
 std::map<std::string, std::uint64_t> watched_folder::hash_files() const {
   if (!std::filesystem::is_directory(std::filesystem::symlink_status(path())))
-    throw machine_fault{"the snapshot's folder is missing, or is no directory",
+    throw machine_fault{"the snapshot's directory is missing, or is no directory",
                         "Create it in write_snapshot, and never move it or make it a link"};
   std::map<std::string, std::uint64_t> hashes;
   for (const auto& each : std::filesystem::recursive_directory_iterator{path()}) {
@@ -80,7 +80,8 @@ std::shared_ptr<watched_folder> watched_folder::copy() const {
   expect_unchanged();
   auto received = std::make_shared<watched_folder>(std::filesystem::path{root_}.parent_path().string());
   std::filesystem::copy(path(), received->path(), std::filesystem::copy_options::recursive);
-  received->seal("load_snapshot must leave the folder as it is: link the files that never change, and copy the others");
+  received->seal(
+      "load_snapshot must leave the directory as it is: link the files that never change, and copy the others");
   return received;
 }
 

@@ -306,7 +306,7 @@ void quorum_driver::disk_changed(std::error_code error) {
   handle(quorum_alarm{quorum_alarm::reason::disk_failed, options.node,
                       "the voter of this node cannot write to " + options.directory + ": " + error.message() +
                           (remedy.empty() ? "" : "; " + remedy) +
-                          ". Until it can, it takes no part in changes of the view. It tries again by itself"});
+                          ". Until it can, it takes no part in changes of the view. It tries again automatically"});
 }
 
 void quorum_driver::on_release() {

@@ -83,7 +83,7 @@ voter_problem voter_directory::begin(const meaning& meant) {
   const std::error_code error = write(file);
   if (!error) return {};
   return {error, "the voter's directory " + directory_.path() + " cannot be written to: " + error.message() +
-                     ". A voter needs one, also of a chain that keeps its objects in memory"};
+                     ". A voter needs one, also of a chain that keeps its data in memory"};
 }
 
 std::error_code voter_directory::write(std::span<const bytes> file) const {

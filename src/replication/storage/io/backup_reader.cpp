@@ -166,7 +166,7 @@ disk_problem backup_reader::read_group(log_group_sink& groups, bool& is_last) {
     return {errc::damaged_data,
             "the backup " + path_ +
                 " lacks the older entries of its replicated log, since an older release wrote it. Use a backup of a "
-                "node whose state machine is complete. That older release can restore the objects alone"};
+                "node whose state machine is complete. That older release can restore the keys and values alone"};
   }
   kept_reader items{group->items};
   items_.clear();

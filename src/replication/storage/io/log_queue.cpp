@@ -170,7 +170,7 @@ log_queue::next log_queue::wait_for_room(std::error_code error) {
     publish({.log = bytes_since_copy(), .copy = copy_bytes(), .free = 0, .is_blocked = true});
     on_.measured();
   }
-  if (!is_full_ && on_.full) on_.full(describe(error, "waits; writes go on when there is room again"));
+  if (!is_full_ && on_.full) on_.full(describe(error, "waits; writes continue when there is room again"));
   is_full_ = true;
   return next::retry;
 }
@@ -194,8 +194,8 @@ disk_problem log_queue::describe(std::error_code error, const std::string& what)
   if (current_ && current_->order) {
     std::string text = "this replica cannot save data that the chain may lack in " + path_ + ": " + error.message();
     if (engine_ && !engine_->failure().empty()) text += " (" + engine_->failure() + ")";
-    text += ". Nothing was erased, and it stores nothing new until the data is saved";
-    if (engine_) text += ". That needs a readable engine, and space for an uncompressed copy of its objects";
+    text += ". Nothing was deleted, and it stores nothing new until the data is saved";
+    if (engine_) text += ". That needs a readable engine, and space for an uncompressed copy of its data";
     return {error, text + (remedy.empty() ? "" : "; " + std::string{remedy})};
   }
   return {error, "the replica's log in " + path_ + " cannot be written: " + error.message() + ". It " + what +

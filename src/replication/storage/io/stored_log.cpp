@@ -81,7 +81,7 @@ disk_problem cannot_back_up(const std::string& path, std::error_code error) {
   }
   const char* const remedy = error == std::errc::permission_denied
                                  ? "Run this as root, or as the user of the agent"
-                                 : "Name the directory of an agent, of a replica, or a folder aside-* in it";
+                                 : "Name the directory of an agent, of a replica, or a directory aside-* in it";
   return {error, "the directory " + path + " cannot be opened: " + error.message() + ". " + remedy};
 }
 
@@ -121,9 +121,9 @@ disk_problem stored_log::read(const std::string& path, const backup_progress& on
   if (is_log_empty())
     return without_data(path, "has only an incomplete copy: its replica stopped while it copied the chain's data");
   if (data_.base.seq == 0) return {};  // the log begins with the first write
-  return {errc::foreign_data, "the objects of the log in " + path +
+  return {errc::foreign_data, "the keys of the log in " + path +
                                   " are in a storage engine, which was not found; nothing was changed. Name the "
-                                  "folder of RocksDB with --engine-dir. In a program, pass an `engine_opener`"};
+                                  "directory of RocksDB with --engine-dir. In a program, pass an `engine_opener`"};
 }
 
 /// Sets `engine_` if there is an engine with objects. After a crash it lags behind, and the log has the rest.

@@ -1,7 +1,7 @@
 // Runs agents under load, each in its own network namespace and with its own disk. At random, one or several are
 // killed, stopped, slowed, restarted, cut off, lose messages or their power, have slow, full or damaged disks, or fail
 // in the middle of a write. No acknowledged write may be lost, and no read may be stale.
-// docs/internals/simulating.md describes it.
+// tests/system/endurance/README.md describes it.
 //   ./dev chaos [--minutes M] [--seed S] …
 #include <poll.h>
 #include <sched.h>

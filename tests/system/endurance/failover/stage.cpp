@@ -106,7 +106,7 @@ void stage::start_agents(const std::string& cluster, const options& how) {
     // Some faults last longer than this, so replicas move while they end.
     if (how.chains > 1) words.insert(words.end(), {"--chains", std::to_string(how.chains), "--replace-after", "4s"});
     crowd_.start(name, words, prefix);
-    // Spares start when the chain exists, as docs/reference/node.md advises.
+    // Spares start when the chain exists, as docs/operating/life-cycle.md advises.
     if (crowd_.all().size() >= how.expect) crowd_.wait_until(is_ready, start_limit, "a whole chain");
   }
 }

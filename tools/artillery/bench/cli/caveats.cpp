@@ -21,7 +21,7 @@ std::vector<std::string> caveats_of(const figures& found) {
     all.push_back(std::to_string(failed) +
                   " operations failed. They count neither as throughput nor in the percentiles.");
   if (const std::uint64_t absent = total_of(found.absent))
-    all.push_back(std::to_string(absent) + " reads did not find their object.");
+    all.push_back(std::to_string(absent) + " reads did not find their key.");
   if (found.ended_early.empty() && found.throughput() < sustained_share * static_cast<double>(found.rate))
     all.push_back("The rate of " + std::to_string(found.rate) +
                   " per second was not sustained. If the system has capacity left, raise --clients or --depth.");

@@ -55,10 +55,10 @@ void require_room(const bench_options& wanted, const target_limits& limits) {
       static_cast<double>(wanted.objects) + operations * wanted.mix.share_of(operation::insert) / 100;
   const double needed = objects * (key_size_min + mean_value_size(wanted.record));
   if (!limits.room_bytes || needed <= static_cast<double>(*limits.room_bytes)) return;
-  throw failure{exit_code::failed, "the objects need at least " + mebibytes_text(needed) +
+  throw failure{exit_code::failed, "the keys need at least " + mebibytes_text(needed) +
                                        ", but the system has room for " +
                                        mebibytes_text(static_cast<double>(*limits.room_bytes)) +
-                                       ": lower --objects or --value-size, or raise " + limits.room_setting};
+                                       ": lower --key-count or --value-size, or raise " + limits.room_setting};
 }
 
 void require_connections(const bench_options& wanted, const target_limits& limits) {

@@ -100,8 +100,7 @@ std::string explain_remains(const bench_options& options, const load& generator)
   const std::string& prefix = generator.prefix();
   if (options.mix.follows_ycsb || !options.peer.address.empty() || generator.objects() == 0)
     return "Keys that begin with " + prefix + " may remain";
-  return "The objects " + prefix + "0 to " + prefix + std::to_string(generator.objects() - 1) +
-         " may remain in the chain";
+  return "The keys " + prefix + "0 to " + prefix + std::to_string(generator.objects() - 1) + " may remain in the chain";
 }
 
 void print_outcome(const bench_options& options, const run_outcome& outcome) {
@@ -119,7 +118,7 @@ std::string run_phases(const bench_options& options, load& generator, run_outcom
   outcome.ended_early = outcome.loading.ended_early;
   if (outcome.ended_early.empty()) measure_each_rate(options, generator, outcome);
   if (options.keeps_objects) {
-    output::print_message("the keys that begin with " + generator.prefix() + " remain (--no-erase)");
+    output::print_message("the keys that begin with " + generator.prefix() + " remain (--no-delete)");
     return outcome.ended_early;
   }
   const bool may_write_later = generator.awaits_replies();

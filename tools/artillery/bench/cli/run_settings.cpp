@@ -53,7 +53,7 @@ std::string repeating_command(const bench_options& wanted) {
   if (wanted.mix.follows_ycsb) {
     for (const auto& each : properties_of(wanted.mix, wanted.record)) line += " -p " + each.first + '=' + each.second;
   }
-  if (wanted.keeps_objects) line += " --no-erase";
+  if (wanted.keeps_objects) line += " --no-delete";
   if (!wanted.key_file.empty()) line += " --key FILE";
   return wanted.peer.address.empty() ? line : line + peer_arguments(wanted.peer);
 }

@@ -110,7 +110,7 @@ std::string part_text(const json& one) {
       "From " + with_decimals(one.at("from_s"), 2) + " s to " + with_decimals(one.at("until_s"), 2) + " s";
   if (one.contains("rate")) text += " at a rate of " + field_text(one, "rate");
   if (one.contains("chains") || one.at("epoch") != 0)
-    text += ": " + (one.value("chains", 1) == 1 ? "a chain" : field_text(one, "chains") + " chains") + " of " +
+    text += ": " + (one.value("chains", 1) == 1 ? "a chain" : field_text(one, "chains") + " shards") + " of " +
             field_text(one, "replicas") + (one.at("durable").get<bool>() ? " on disk" : " in memory") +
             (one.contains("chains") ? "" : ", epoch " + field_text(one, "epoch"));
   output::table rows{figure_headings("OPERATION")};

@@ -109,10 +109,10 @@ private:
 
   void read_counts() {
     constexpr std::uint64_t seconds_max = 86'400;
-    if (!is_replaced_by("--objects", {"recordcount", "insertcount"})) {
+    if (!is_replaced_by("--key-count", {"recordcount", "insertcount"})) {
       const auto records = read_.number("recordcount", 1, bench_options::objects_max);
       if (!records)
-        throw std::invalid_argument{"the workload has no recordcount: add -p recordcount=N, or --objects N"};
+        throw std::invalid_argument{"the workload has no recordcount: add -p recordcount=N, or --key-count N"};
       options_.objects = *records;
       if (read_.number("insertcount", 0, bench_options::objects_max).value_or(*records) != *records)
         read_.refuse("insertcount", "not supported, since each run loads all of its records: set only recordcount");
@@ -144,7 +144,7 @@ private:
     if (!read_.boolean("dotransactions").value_or(true))
       read_.refuse(
           "dotransactions",
-          "not supported, since each run loads, measures and erases: to measure inserts, use --workload insert=100");
+          "not supported, since each run loads, measures and deletes: to measure inserts, use --workload insert=100");
     // Variants of YCSB have another skew, and further operations such as deletes.
     if (read_.decimal("zipfianconstant", 0, weight_max).value_or(0.99) != 0.99)
       read_.refuse("zipfianconstant", "not supported: expected 0.99");

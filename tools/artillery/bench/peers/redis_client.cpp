@@ -15,7 +15,7 @@ std::string explain_redis_error(const resp_reply& reply) {
   const std::string error{reply.error};
   if (reply.is_lost) return error + ". See the server's log";
   return "the server refused a command: " + error +
-         (error.starts_with("OOM") ? " (lower --objects or --value-size, or raise its maxmemory)" : "");
+         (error.starts_with("OOM") ? " (lower --key-count or --value-size, or raise its maxmemory)" : "");
 }
 
 resp_connection::handler report_to(reply_handler& then) {

@@ -1,0 +1,15 @@
+#pragma once
+
+#include <CLI/App.hpp>
+#include <string>
+
+namespace tool {
+
+/// Returns the text of an error of CLI11, with the remedy that CLI11 leaves out.
+[[nodiscard]] std::string text_with_remedy(const CLI::ParseError& error);
+
+/// Explains why `program` refused a command line, and where to find help. Suggests the nearest name for an unknown
+/// command or option.
+[[nodiscard]] std::string explain_usage_error(const CLI::App& program, const CLI::ParseError& error);
+
+}  // namespace tool
