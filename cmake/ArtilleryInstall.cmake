@@ -46,6 +46,9 @@ install(FILES
   "${PROJECT_SOURCE_DIR}/cmake/FindLibtorrent.cmake"
   "${PROJECT_SOURCE_DIR}/cmake/FindRocksdb.cmake"
   DESTINATION "${artillery_package_dir}")
+# Not below doc/, which images for containers leave out.
+install(DIRECTORY "${PROJECT_SOURCE_DIR}/examples" DESTINATION "${CMAKE_INSTALL_DATADIR}/artillery"
+  PATTERN CMakeLists.txt EXCLUDE PATTERN __pycache__ EXCLUDE)
 install(FILES LICENSE LICENSE-MIT LICENSE-APACHE THIRD-PARTY-NOTICES DESTINATION "${CMAKE_INSTALL_DOCDIR}" COMPONENT licences)
 
 if(TARGET artillery)

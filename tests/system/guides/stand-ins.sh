@@ -29,7 +29,7 @@ apt-get() {
 
 # Takes the example that the build has compiled.
 g++() {
-  [[ " $* " =~ \ examples/([a-z_]+)\.cpp\ .*-o\ ([a-z_]+)\  ]] || unknown g++ "$@" || return
+  [[ " $* " =~ \ /usr/share/artillery/examples/([a-z_]+)\.cpp\ .*-o\ ([a-z_]+)\  ]] || unknown g++ "$@" || return
   cp "$EXAMPLES/example_${BASH_REMATCH[1]}" "${BASH_REMATCH[2]}"
 }
 
