@@ -22,86 +22,74 @@ nav:
       - start/install.md
       - start/three-hosts.md
       - start/embed-a-node.md
-      - start/one-to-many.md
+      - start/grow-and-shrink.md
       - start/alternatives.md
   - Concepts:
       - concepts/overview.md
       - concepts/guarantees.md
       - concepts/leases.md
   - Embedding:
-      - embedding/operate-an-embedded-node.md
+      - embedding/key-value.md
       - embedding/locks.md
-      - embedding/shared-state.md
-      - embedding/home-network.md
-      - embedding/your-engine.md
       - embedding/state-machine.md
-      - embedding/database.md
-      - embedding/leadership.md
+      - embedding/leaders-and-followers.md
       - embedding/snapshots.md
-      - embedding/followers.md
       - embedding/divergence.md
+      - embedding/storage-engines.md
+      - embedding/admin-server.md
+      - embedding/membership.md
+      - embedding/shared-state.md
+      - embedding/discovery.md
+      - embedding/c-and-python.md
+      - embedding/simulator.md
   - Operating:
+      - operating/agent.md
       - operating/life-cycle.md
+      - operating/disk-and-memory.md
+      - operating/sharding.md
+      - operating/etcd.md
       - operating/security.md
-      - operating/certificates.md
       - operating/kubernetes.md
       - operating/monitoring.md
-      - operating/troubleshooting.md
-      - operating/tuning.md
-      - operating/compare.md
-      - operating/many-chains.md
-      - operating/upgrade.md
-      - operating/restore-a-backup.md
+      - operating/backup.md
       - operating/recovery.md
-      - operating/rescue-data.md
+      - operating/upgrade.md
+      - operating/tuning.md
+      - operating/redis.md
+      - operating/benchmarking.md
   - Reference:
       - C++ and C API: api/index.html
-      - reference/building.md
-      - reference/node.md
-      - reference/resources.md
-      - reference/data-model.md
-      - reference/replication.md
-      - reference/stores.md
-      - reference/many-chains.md
-      - reference/etcd.md
-      - reference/membership.md
-      - reference/membership-tuning.md
-      - reference/owners.md
-      - reference/discovery.md
-      - reference/discovery-networks.md
-      - reference/discovery-providers.md
-      - reference/other-languages.md
-      - reference/command.md
-      - reference/agent.md
-      - reference/configuration.md
+      - reference/commands.md
+      - reference/command-conventions.md
+      - reference/findings.md
+      - reference/metrics.md
       - reference/control-protocol.md
-      - reference/redis.md
-      - reference/backups.md
-      - reference/simulator.md
-      - reference/fail-points.md
-      - reference/bench.md
-      - reference/results.md
-      - Benchmark results: source/bench/RESULTS.md
+      - reference/building.md
       - reference/limitations.md
+      - Benchmark results: source/bench/RESULTS.md
+  - Releases:
+      - Changelog: source/CHANGELOG.md
+      - releases/0.5.md
+      - releases/0.4.md
+      - releases/0.3.md
+      - releases/0.2.md
   - Internals:
-      - internals/discovery.md
+      - internals/replication.md
+      - internals/register.md
+      - internals/replicated-log.md
+      - internals/node.md
+      - internals/sharding.md
       - internals/membership.md
       - internals/shared-state.md
-      - internals/replication.md
-      - internals/replicated-log.md
-      - internals/register.md
-      - internals/node.md
-      - internals/many-chains.md
-      - internals/wire-format.md
-      - internals/storage-format.md
+      - internals/discovery.md
       - internals/disk-writes.md
       - internals/deleting-data.md
-      - internals/verification.md
-      - Simulating: internals/simulating.md
-      - The explorer: internals/explorer.md
-      - internals/scenarios.md
+      - internals/storage-format.md
+      - internals/wire-format.md
+      - internals/register-and-log-formats.md
       - internals/history-format.md
+      - internals/result-format.md
+      - internals/verification.md
       - Architecture: source/ARCHITECTURE.md
       - Contributing: source/CONTRIBUTING.md
       - Security policy: source/SECURITY.md
-      - Changelog: source/CHANGELOG.md

@@ -1,4 +1,4 @@
-// Produces each code from the state that causes it, and compares the codes with the troubleshooting page.
+// Produces each code from the state that causes it, and compares the codes with the page of findings.
 #include <fstream>
 #include <functional>
 #include <map>
@@ -250,18 +250,18 @@ TEST_CASE("the replica of a data chain has the same findings as that of the only
     CHECK(health.findings[0].code == code);
     CHECK(health.findings[0].chain == 2U);
     CHECK_THAT(host.core->status(host.facts.now).warnings.at(0),
-               Catch::StartsWith("the replica of chain 2 at this node: "));
+               Catch::StartsWith("the replica of shard 2 at this node: "));
   }
 }
 
-TEST_CASE("the troubleshooting page has one row for each code, with its severity", "[health]") {
+TEST_CASE("the page of findings has one row for each code, with its severity", "[health]") {
   std::multiset<std::string> expected;
   for (std::size_t i = 0; i < detail::finding_codes; ++i) {
     const finding usual = detail::make_finding(static_cast<finding_code>(i), {}, {});
     expected.insert("| `" + std::string{to_string(usual.code)} + "` | " + std::string{to_string(usual.severity)});
   }
   std::multiset<std::string> rows;
-  std::ifstream page{TROUBLESHOOTING_PAGE};
+  std::ifstream page{FINDINGS_PAGE};
   for (std::string line; std::getline(page, line);) {
     if (line.starts_with("| `")) rows.insert(line.substr(0, line.find(" |", line.find(" | ") + 2)));
   }

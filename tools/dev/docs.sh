@@ -2,7 +2,11 @@
 # ./dev docs: the documents as a site. ./dev reads this file.
 
 command_docs() {
-  (($# == 0)) || wrong_use "docs takes no arguments, not '$1'"
+  [[ -z "$*" || "$*" == --generate ]] || wrong_use "docs takes --generate or nothing, not '$*'"
+  if (($# == 1)); then
+    ./dev build quick artillery artillery_pages example_sqlite
+    tools/site/reference.py write build/quick || fail "the reference pages were not generated; see above"
+  fi
   need "$packages_site"
   tools/site/build.py build/site || fail "the site has the problems above"
 }

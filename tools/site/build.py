@@ -66,6 +66,13 @@ def problems_of(site):
             yield f"{file.relative_to(site)} loads {target} from another site"
 
 
+def print_sizes() -> None:
+    """Counts as `wc -w` does, without the pages that reference.py generates."""
+    for section in sorted(each for each in (ROOT / "docs").iterdir() if any(each.glob("*.md"))):
+        pages = [text for page in section.glob("*.md") if not (text := page.read_text()).startswith("[//]: # (Gen")]
+        print(f"{section.name:10} {len(pages):3} pages {sum(len(text.split()) for text in pages):7,} written words")
+
+
 def main():
     if len(sys.argv) != 2 or sys.argv[1].startswith("-"):
         sys.exit(__doc__)
@@ -82,6 +89,7 @@ def main():
         sys.exit(re.sub(r"\x1b\[\d*m|^(INFO.*| +- \S+\.md)\n", "", built.stderr + built.stdout, flags=re.M))
     if problems := sorted(problems_of(site)):
         sys.exit("\n".join(problems))
+    print_sizes()
     print(f"{len(list(site.rglob('*.html')))} pages, all links checked: open {site}/index.html")
 
 

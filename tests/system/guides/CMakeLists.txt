@@ -20,6 +20,11 @@ set_tests_properties("${site}" "${planted}" PROPERTIES SKIP_RETURN_CODE 77 TIMEO
 if(NOT TARGET artillery OR NOT TARGET artillery_tls OR NOT ARTILLERY_EXAMPLES)
   return()
 endif()
+if(artillery_has_sqlite AND TARGET artillery_admin)
+  add_test(NAME "docs: the generated pages match the code"
+    COMMAND /usr/bin/python3 "${PROJECT_SOURCE_DIR}/tools/site/reference.py" check "${PROJECT_BINARY_DIR}")
+  set_tests_properties("docs: the generated pages match the code" PROPERTIES TIMEOUT 200)
+endif()
 file(GLOB pages CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/docs/*/*.md")
 # A page that gets its first command needs a new test.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${pages})
@@ -29,7 +34,7 @@ foreach(page IN LISTS pages)
     continue()
   endif()
   get_filename_component(name "${page}" NAME_WE)
-  if(name STREQUAL "compare" AND NOT artillery_has_nghttp2)
+  if(name STREQUAL "benchmarking" AND NOT artillery_has_nghttp2)
     continue()
   endif()
   add_test(NAME "network: guide ${name}"

@@ -128,11 +128,11 @@ def check_machine(arguments):
             skip("has no helm")
         if subprocess.run([sys.executable, "-c", "import yaml"], capture_output=True, check=False).returncode:
             skip("has no python3-yaml")
-    if "your-engine" in arguments.guides and not arguments.debian and not os.path.exists(f"{arguments.examples}/example_lmdb_engine"):
+    if "storage-engines" in arguments.guides and not arguments.debian and not os.path.exists(f"{arguments.examples}/example_lmdb_engine"):
         skip("has not built the example lmdb_engine, which needs liblmdb-dev")
-    if "operate-an-embedded-node" in arguments.guides and not os.path.exists(f"{arguments.examples}/example_sqlite"):
+    if "admin-server" in arguments.guides and not os.path.exists(f"{arguments.examples}/example_sqlite"):
         skip("has not built the example sqlite, which needs libsqlite3-dev")
-    if "compare" in arguments.guides and not (pages.ROOT / "build/storage-peers/usr/bin/etcd").exists():
+    if "benchmarking" in arguments.guides and not (pages.ROOT / "build/storage-peers/usr/bin/etcd").exists():
         skip("has no Redis and etcd in build/storage-peers")
     for program in programs:
         if not shutil.which(program):

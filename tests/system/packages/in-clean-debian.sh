@@ -84,4 +84,4 @@ cat "$root/result"
 
 # The guides with the real apt-get and systemd. Their machines reach no mirror: they need what the packages depend on to be
 # installed still.
-"$tests/system/guides/run.py" --debian "$root" --packages "$packages" three-hosts upgrade restore-a-backup
+"$tests/system/guides/run.py" --debian "$root" --packages "$packages" three-hosts upgrade backup
