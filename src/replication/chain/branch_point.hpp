@@ -8,6 +8,7 @@
 namespace artillery::replication {
 
 /// A point at which the chain continued with the log of one replica. Records that this log lacked are not in the chain.
+/// A replica without an authority also adds a point when it starts. That begins a new history only if it has no data.
 struct branch_point {
   std::uint64_t epoch = 0;      ///< first epoch of the branch
   version base;                 ///< newest record of that log

@@ -10,6 +10,7 @@ namespace artillery::replication {
 
 /// Tracks which replicas need which commits without delay. The flags of each append pass that down to the tail. This
 /// only chooses between two correct moments for a message, so it has no hash.
+/// A *waiter* is a watch, a backup, a waiting read, or a caller of the replicated log.
 class commit_demand {
 public:
   /// The records up to `last` are from earlier epochs. Their commits are never delayed.

@@ -39,7 +39,9 @@ enum class voter_verdict : std::uint8_t {
   unfit = 5,          ///< a view that this register cannot hold
   earlier_term = 6,   ///< this voter is still in an earlier term than the asker
   later_term = 7,     ///< this voter is in a later term, whose first view it reports
-  writing = 8         ///< advisory: the answer waits for a slow disk
+  /// Advisory: the answer waits for a slow disk. Proposers of 0.2 and earlier drop this reply, and count it in
+  /// `quorum.answers_malformed`.
+  writing = 8
 };
 inline constexpr std::uint8_t voter_verdict_max = 8;
 

@@ -29,7 +29,7 @@ struct suspect {
   std::size_t sound_copies;  ///< number of other replicas that can do what this one cannot
 };
 
-/// S5: whether the chain may continue without a suspect.
+/// S5: whether the chain may continue without a suspect. At least one sound copy must always remain.
 [[nodiscard]] inline bool can_spare(eviction_reason reason, std::size_t sound_copies,
                                     const replica_config& config) noexcept {
   if (mutant(mutation::evicts_needed_copy)) return true;

@@ -49,7 +49,7 @@ public:
   [[nodiscard]] bool has_answered(const node_id& who, time_point after) const;
   /// A node whose own links fail sees all others fail. So a replica that would drop others because of its links needs
   /// an answer from one of the rest. If it gets none, it waits, so that replicas that reach one another can continue
-  /// without it.
+  /// without it. That wait lasts for `failed_after` plus twice `silence_max`.
   [[nodiscard]] bool may_drop(const view& next, link_table& links, const join_requests& joins,
                               const replica_step& step);
   void stop_suspecting(link_table& links, const replica_step& step);

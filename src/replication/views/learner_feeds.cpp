@@ -173,6 +173,7 @@ void measure_learner(learner_feed& feed, const ledger& data, const replica_step&
   if (is_near || !feed.is_fed()) feed.near_at = step.now;
   const bool stagnates = feed.near_at + progress_estimate::period <= step.now && !feed.progress.remaining();
   const std::size_t kept = feed.is_saturated ? data.log().weight_after(feed.position) : 0;
+  // A learner has stalled if it reports no progress within this time and two of its fsyncs.
   // TCP alone pauses for 200 ms after a lost packet, and free writers fill the backlog in less than a second.
   const duration pause_max =
       std::max(step.config.freeze_max, feed.probation == duration{0} ? step.config.failed_after : duration{0});

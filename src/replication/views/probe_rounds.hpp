@@ -33,6 +33,8 @@ struct probe_step : replica_step {
 /// While all is well, a round is skipped if a commit has proved the same. An idle root skips every second round. Only
 /// probes that were sent count against a member, so detection may then take one round longer.
 ///
+/// A member has failed if it leaves a probe unanswered for four rounds. Load stretches the rounds, which could hide a
+/// slow disk. So it has also failed when its very late answers outnumber the others by six.
 /// The limit for an answer is at least three times the longest recent one of the witness and of the own disk. It grows
 /// by the time that the waiting bytes take at 16 MiB/s, so a burst or a large value drops nobody.
 class probe_rounds {
