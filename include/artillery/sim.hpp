@@ -105,7 +105,7 @@ public:
   /// down.
   void crash(host which);
   /// Cuts the power of a machine. In contrast to `crash`, the peers receive no notification. The peers must detect the
-  /// failure themselves.
+  /// failure themselves. Their streams stay half-open, and break only after they send on them.
   void power_off(host which);
   /// Kills the process on a host while it handles an input. `when` describes the exact point. Effects after that point
   /// are suppressed. From that point on, `is_up` returns false, even while the last input is still being handled. A

@@ -77,7 +77,8 @@ void chains_year::pause() {
   at.process->modules().resume();
 }
 
-/// For a moment, every stream of the data chains between two nodes breaks when it sends.
+/// For a moment, every stream of the data chains between two nodes breaks when it sends, as when a firewall loses its
+/// state.
 void chains_year::reset_streams() {
   const machine& one = any_machine();
   const machine& other = any_machine();

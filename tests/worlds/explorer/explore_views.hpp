@@ -42,7 +42,8 @@ struct views_scope {
 
 /// A chain of real cores whose view changes, for the explorer. The register answers each question in two steps, and
 /// anything may happen between them. A lease is a flag that may end at any time, and a node's clock advances only then.
-/// A gate ends once the replicas that it waits for have no lease.
+/// A gate ends, or the voters report that they confirmed no old lease, only once the replicas that the gate waits for
+/// have no lease and no renewal in transit. In a scope without leases, R12 applies.
 ///
 /// These rules are checked after each step:
 /// - Only chosen views are in force (I1).

@@ -11,7 +11,7 @@ namespace artillery::sim {
   return at->config.expect == 0;
 }
 
-/// L13: checks that a follower learns of entries promptly, and that the others write while it is slow, paused or
+/// L13: checks that a follower learns of entries within 100 ms, and that the others write while it is slow, paused or
 /// broken. The logs of `machines` must have converged. Returns false if there is no follower.
 bool check_followers(world& where, node_cluster& cluster, log_users& users, const std::vector<machine*>& machines);
 

@@ -13,6 +13,7 @@ class simulated_modules;
 using log_input = std::function<void(logs::log_core&, const logs::log_context&)>;
 
 /// Lets the digests of one process last for `log_settings::digest_takes`, and checks which jobs begin beside them.
+/// No load, recovery or other digest may run during a digest.
 class slow_digests {
 public:
   slow_digests(const world& where, simulated_modules& modules, const machine& on, log_checks& checks,
