@@ -160,7 +160,7 @@ public:
 
   /// Leaves the cluster, so that the other members report this node as `left` and not as `failed`. The other members
   /// also receive `reason`, for example "upgrade". Afterwards this node is no longer a member, but `async_run`
-  /// continues until it is cancelled.
+  /// continues until it is cancelled. As part of the leave, this node passes its shared state to other members.
   ///
   /// If this node wrote shared state or broadcast before it had joined, it first waits at most 1.5 s for discovery,
   /// name look-ups and the join, and delivers these writes. It logs a warning if no member has confirmed them.
@@ -186,8 +186,9 @@ public:
   }
 
   /// Sends an event to all other members. Each member receives the event at most once, and in order with this node's
-  /// other events on the same topic. Members that join later receive the event only if `config::events_replayed` is
-  /// above 0.
+  /// other events on the same topic. A new member receives the events that are sent after it and this node know each
+  /// other. `config::events_replayed` adds recent earlier ones. An event that is sent during this node's first attempt
+  /// to join also reaches the members that the attempt finds.
   /// Completes: when the event is queued for sending, not when the event has arrived. The call waits while
   /// `config::broadcasts_max` events or `config::broadcast_bytes_max` bytes are still being sent. The wait limits a
   /// fast sender to the rate at which the node can send.
@@ -204,6 +205,7 @@ public:
   }
   /// Like `async_broadcast`, but only members that have all of `tags` receive the `user_event`. Other members may carry
   /// it, so it is no secret. Tags above `tags_size_max` fail with errc::too_large.
+  /// A member checks its own tags when the payload arrives. The call also succeeds if no member has the tags.
   /// In a coroutine, g++ 12 does not compile tags in braces here: pass a variable.
   template <class Token>
   auto async_broadcast_to(tag_map tags, std::string topic, bytes payload, Token&& token) {

@@ -35,6 +35,7 @@ struct dns_options {
 /// names are looked up again when the time to live of their records ends: after a second at the earliest, and a minute
 /// at the latest. While no name server answers, the last addresses stay. Addresses of the beacon's own services are not
 /// reported, nor are those at which another provider knows a service. A name without an address is looked up every 5 s.
+/// A look-up never delays the program's exit.
 ///
 /// The address of an SRV record has the txt entries "priority" and "weight". `beacon::async_seek` returns one with the
 /// lowest priority, chosen by weight (RFC 2782).

@@ -45,6 +45,7 @@ struct mdns_options {
 /// logs that and retries.
 ///
 /// The cache holds 16,384 records, and 12,288 per sender. That is enough for about 2,000 devices behind a reflector.
+/// The provider accepts 50 messages per second from each host, with bursts of 1,000.
 [[nodiscard]] std::shared_ptr<provider> make_mdns_provider(mdns_options options = {});
 
 }  // namespace artillery::discovery

@@ -55,6 +55,7 @@ struct service {
   /// the announcement. The receiver replaces it, so a host with several addresses does not need to know them. 0.0.0.0
   /// is for a service that takes only IPv4: it is not announced over IPv6. `::` is for a service that takes both, like
   /// a socket that is bound to `::`.
+  /// To connect to an address, convert it with `to_asio` from artillery/asio_endpoint.hpp.
   std::vector<endpoint> endpoints;
   /// Attributes for those who find the service, at most `txt_size_max` bytes.
   std::vector<txt_entry> txt = {};
@@ -169,6 +170,7 @@ struct config {
   /// `service::ttl` is announced about three times per ttl instead. The default ttl is three times the actual time, so
   /// the detection of a failed node can take that long. With the default interval, and the query that a browsing beacon
   /// sends every two minutes, a node sends less than six packets per minute.
+  /// On a link where some hosts have only IPv6, it sends over both families, and so up to twelve.
   duration announce_interval = std::chrono::seconds{12};
 
   /// Node id of the beacon. If the id is not set (default), each beacon generates a new one.
@@ -193,6 +195,9 @@ struct config {
   /// Other ways to find services, besides the network links of this machine: at most `providers_max`. A service that
   /// several providers find is reported once, with the data of the first provider in this list that knows it. An object
   /// belongs to one beacon.
+  ///
+  /// A service is lost when its goodbye arrives on a link, or when no provider lists it any more. Providers do not
+  /// distinguish a failure from a withdrawal, so `loss::goodbye` can mean either.
   std::vector<std::shared_ptr<provider>> providers;
   static constexpr std::size_t providers_max = 16;  ///< most entries of `providers`
 
@@ -204,6 +209,7 @@ struct config {
   /// The port is the one that the other beacon shares (`port`); 0 stands for this beacon's `port`. If several processes
   /// of that host share the port, only the one that was started last receives these messages. The list may contain
   /// addresses of this host, which are ignored.
+  /// Firewalls must allow UDP to the shared port, and to the private port on which each beacon receives responses.
   std::vector<endpoint> remote_links;
   static constexpr std::size_t remote_links_max = 64;  ///< most entries of `remote_links`
 

@@ -482,6 +482,7 @@ struct config {
   /// Path of a file that keeps this node's map across restarts. A write then completes, and reaches others, only when
   /// it is on disk. If the path is empty (default), each start begins with an empty map.
   /// Give each member a separate path in an existing directory. A `node` uses the file `map` in its data directory.
+  /// The first write creates the file. A `node` keeps it after leaving, and restoring a backup does not change it.
   ///
   /// If the disk is full or fails, the waiting writes fail, including deletes, and the next write tries again. If the
   /// disk hangs, probes and reads continue, and the log reports it after 5 s. A stop waits at most 5 s for the disk.
