@@ -606,7 +606,8 @@ std::uint64_t log_core::own_index() const noexcept {
   return std::max({log_.end().index, applied(), snapshot.value_or(snapshot_info{}).at.index});
 }
 
-/// L7: returns a position that the chain has only if it has all entries of this node.
+/// L7: returns a position that the chain has only if it has all entries of this node. If the state machine is ahead of
+/// a journal that has lost its newest epoch, this is that epoch, at the higher of the two indexes.
 position log_core::own_position() const noexcept {
   const std::uint64_t index = own_index();
   if (index == log_.end().index) return log_.end();

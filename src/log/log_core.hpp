@@ -132,7 +132,8 @@ public:
   [[nodiscard]] std::optional<time_point> next_deadline() const noexcept;
   /// Whether the driver may keep `committed` back until any other input, or the deadline.
   [[nodiscard]] bool defers_commits() const noexcept { return pace_.is_pausing(); }
-  /// Whether callers at this node wait for commits, or did so a moment ago.
+  /// Whether callers at this node wait for commits, or did so a moment ago. The replica is notified of that, since the
+  /// chain delays only acknowledgements that nobody waits for.
   [[nodiscard]] bool is_awaited() const noexcept { return pace_.is_awaited(); }
 
   /// If this is set, the driver calls `stop`.

@@ -193,7 +193,8 @@ bool leadership::is_overtaken(held_term& held, const surroundings& around, const
   return has_rival;
 }
 
-/// An isolated node receives neither the view without it nor the next term.
+/// An isolated node receives neither the view without it nor the next term. So while half of the replicas or more send
+/// no reports, the leader keeps reading the bounds, and ends its term if a read exceeds `isolation_probe_timeout`.
 bool leadership::is_isolated(held_term& held, const peer_reports& peers, const log_step& step) {
   std::size_t silent = 0;
   peers.visit_others([&](const node_id&, const machine_report& other, bool is_replica) {

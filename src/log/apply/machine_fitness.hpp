@@ -14,6 +14,7 @@ namespace artillery::replication::machines {
 class machine_fitness {
 public:
   /// A state machine is slow only compared with enough others. So load that slows all alike excludes none.
+  /// The stall ends with a fast call, when it has caught up, or when too few others are complete.
   void judge_speed(const applier& own, std::uint64_t newest, const peer_reports& peers, const chain_facts& chain);
   [[nodiscard]] bool is_slow() const noexcept { return !problem_.empty(); }
   [[nodiscard]] const std::string& problem() const noexcept { return problem_; }

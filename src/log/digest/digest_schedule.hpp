@@ -30,6 +30,7 @@ struct digest_demand {
 /// - after 1 s without an entry, if its last digest ended 100 costs ago,
 /// - when another node has begun a digest at the index where this one is idle,
 /// - for the first comparison of another node.
+/// The cost of a follower counts only at that follower.
 /// The first digest after a start, load or recovery always blocks `apply`, since that state is unchecked.
 class digest_schedule {
 public:

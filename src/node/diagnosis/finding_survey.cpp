@@ -35,6 +35,8 @@ void finding_survey::update(node_step& step) {
   ask(reporters_, step);
 }
 
+/// With more than `named_members_max` other members, it asks only those with replicas. If those are too many, too, the
+/// query is broadcast.
 void finding_survey::ask_everyone(node_step& step) {
   std::vector<node_id> asked = step.lives.others();
   const std::size_t members = asked.size();

@@ -11,6 +11,7 @@ namespace artillery::detail {
 
 /// Moves a replica to a spare node, so that a vote can follow. The tail admits the spare beyond the chain's size, and
 /// the replica that has become surplus withdraws afterwards. The chain never has fewer copies than before.
+/// The tail also admits a spare to relieve a drained replica, or if one zone has all replicas.
 class replica_mover {
 public:
   void on_reply(const node_reply& reply) { (reply.of.number == of_spares ? spares_ : replicas_).on_reply(reply); }
