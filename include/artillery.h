@@ -297,7 +297,7 @@ typedef struct artillery_node artillery_node;
 /** Creates a node and starts it in the background. `settings` is a list of "name=value" that ends with NULL, such as
  * `{"cluster=orders", "expect=3", NULL}`. NULL means the defaults. Returns a status. After an error, `*node` is NULL,
  * and `problem` has cause and remedy, cut to `problem_size` bytes. `problem` may be NULL. `artillery_started` reports
- * errors of ports and directories.
+ * errors of ports and directories. But this function fails if `admin_socket` or `admin_http` cannot be opened.
  *
  * These are the settings, with their defaults in parentheses. `node_config` in artillery/node/types.hpp explains most
  * of them in detail. Booleans are `true` or `false`, and sizes are in bytes.
@@ -339,13 +339,14 @@ int artillery_node_create(const char* const* settings, artillery_node** node, ch
 
 /** Ends the node, and waits until its ports and its directory are free. Each open call gets `ARTILLERY_CANCELLED`, so
  * this function wakes threads in `artillery_wait`. Results can still be fetched. The node does not leave the cluster:
- * call `artillery_leave` first. It closes its sessions and locks, and waits up to a second for that. NULL and repeated
- * calls are allowed. */
+ * call `artillery_leave` first. It closes its sessions and locks, and waits up to a second for that. Any that remain
+ * expire after their time to live. NULL and repeated calls are allowed. */
 void artillery_node_stop(artillery_node* node);
 
 /** Stops the node, runs the remaining callbacks, and frees the node and the results that were not fetched. No callback
  * begins after this function has returned. So do not hold a lock that a callback needs. If a callback calls this
- * function, the remaining callbacks run inside it. NULL is allowed. In a forked child, it does nothing. */
+ * function, the remaining callbacks run inside it. NULL is allowed. In a forked child, it does nothing.
+ * Each open call gets its callback, which can therefore always free its `user_data`. */
 void artillery_node_destroy(artillery_node* node);
 
 /** Completes when the node's sockets are bound, or with the reason why the node cannot start. Other calls need not

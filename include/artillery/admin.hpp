@@ -39,8 +39,9 @@ struct config {
 ///     artillery::admin::server admin{node, {.socket = "/run/shop/admin.sock"}};
 ///     admin.async_run(asio::detached);
 ///
-/// Commands run on the node's executor. HTTP has one thread of its own. The program still receives all events and
-/// queries of its node. The server writes its log messages to `node_config::log`.
+/// Commands run on the node's executor. HTTP has one thread of its own, so `/healthz` can report a blocked executor.
+/// The program still receives all events and queries of its node. The server writes its log messages to
+/// `node_config::log`.
 ///
 /// A client that does not read delays only its own request. `artillery watch` and `monitor` then drop their oldest
 /// lines. Changes by `artillery tags` last until the node restarts, or the program calls `set_tags`. `artillery event`

@@ -191,6 +191,7 @@ public:
 
   /// Waits until the engine of this replica's `engine_store` has every write that was acknowledged anywhere before the
   /// call. A direct read of the engine then sees them. The call also waits until this replica answers strong reads.
+  /// It makes the replica write its pending batch to the engine.
   /// Under a lease, it sends no message while no write is in flight.
   /// Signature: void(std::error_code).
   /// Errors: `errc::timed_out`, `errc::invalid_configuration` (the store has no engine), `errc::invalid_argument` (the

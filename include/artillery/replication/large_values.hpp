@@ -44,7 +44,8 @@ public:
   ~upload();
 
   /// Appends `data`, of any size, to the value.
-  /// Completes: when the upload takes more. Up to 512 KiB are then still on their way.
+  /// Completes: when the upload takes more. Up to 512 KiB are then still on their way, in pieces of 128 KiB.
+  /// Another write therefore waits behind at most 512 KiB of this upload.
   /// Signature: void(std::error_code).
   /// Errors: `errc::too_large` (the value exceeds its announced size or the chain's limit), `errc::session_ended` (the
   /// chain has removed the pieces, since it was not reached for 30 s), and those of a write.

@@ -35,7 +35,7 @@ struct log_config {
   duration apply_timeout = std::chrono::seconds{3};
   /// Like `apply_timeout` for its other functions, for which the writers at other nodes wait at most 200 ms. It limits
   /// the time without progress, not the duration. An interrupted transfer of a snapshot can resume for this long, and
-  /// for at least 30 s.
+  /// for at least 30 s. A snapshot that finishes after this timeout is still used.
   duration snapshot_timeout = std::chrono::minutes{10};
   /// Digests are compared at each multiple of this index, when the log is idle, and when a state machine starts.
   /// If a digest takes long, the nodes skip multiples, so that hashing takes at most about a tenth of the time.

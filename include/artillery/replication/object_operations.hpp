@@ -81,6 +81,9 @@ void start_get_stream(access chain, bytes key, const read_options& options, comp
 /// Timeouts, errors and cancellation are those of the reads and writes of the class that has these calls. The comments
 /// name further errors. After these, nothing has changed. All calls fail with `errc::unsupported_version` if they
 /// depend on a replica of a release that lacks them. At a node, `routing::any()` means `node_config::reads`.
+///
+/// When a node stops, writes that it has sent fail with `errc::outcome_unknown`. Other calls fail with
+/// `errc::not_running`, or with `operation_aborted` if the node is destroyed. An upload can also time out.
 class object_operations {
 public:
   /// @{

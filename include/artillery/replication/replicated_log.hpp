@@ -41,6 +41,7 @@ using entries_signature = void(std::error_code, std::vector<committed_entry>);
 ///
 /// At a node with `expect` 0, the log is a *follower*: it applies all entries, but never counts as a copy, and never
 /// leads. The writes of other nodes do not wait for it. With certificates, it needs the role `replica`.
+/// It keeps its files across restarts only with `node_config::directory` and `store_objects`.
 ///
 /// Thread safety: as for `replica`. Lifetime: the machine must outlive this object. The destructor cancels all
 /// operations, and waits for a call of the machine or a write of its files that is in progress. The node or replica
@@ -183,6 +184,7 @@ public:
     return async_barrier(default_timeout, std::forward<Token>(token));
   }
   /// Passes the barrier without waiting, on any thread. False means "not now": use `async_barrier`.
+  /// It is always false at a spare or a follower, where a barrier costs one round trip.
   [[nodiscard]] bool try_barrier() const;
 
   /// Waits until this node's state machine has applied the entry with this index; without one, until `async_read` has
@@ -218,6 +220,7 @@ public:
   }
 
   /// Deletes the entries before an index, at all nodes. Only a log without machines takes this call.
+  /// Any node may trim, also while another one leads.
   /// Signature: void(std::error_code).
   /// Errors: `errc::future_version` (there are not so many entries), `errc::invalid_argument`, those of `async_submit`.
   template <class Token>

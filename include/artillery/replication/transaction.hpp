@@ -30,7 +30,8 @@ inline constexpr std::size_t expiring_key_size_max = 1000;
 /// a second, reserved object, which about doubles the cost of a write:
 /// - The object ends with a session, or has a large value.
 /// - This replica, or an earlier one in the chain, has an engine or a custom store.
-/// - One of these replicas has loaded the object from disk, or received it while joining.
+/// - One of these replicas has loaded the object from disk, or received it while joining. This lasts until the
+///   object is erased or loses its lifetime.
 class lifetime {
 public:
   /// The rules by which an object ends.
@@ -160,8 +161,8 @@ public:
   /// The digits have no `+` and no leading zeroes.
   transaction& add(bytes key, std::int64_t amount) { return with({operation::kind::add, std::move(key), {}, amount}); }
   /// Appends to a value. An absent object counts as empty. The object keeps its lifetime. Number: the new size.
-  /// Only the added bytes are replicated and logged. Watches, joining replicas and the log of a replica with an engine
-  /// still get the whole value.
+  /// Only the added bytes are replicated and logged. Watches and joining replicas still get the whole value.
+  /// A replica also logs the whole value if it has an engine, or is writing a full copy of its data.
   transaction& append(bytes key, bytes value) {
     return with({operation::kind::append, std::move(key), std::move(value)});
   }

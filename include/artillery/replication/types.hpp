@@ -256,6 +256,7 @@ struct replica_config {
   std::size_t window_bytes_max = std::size_t{16} << 20U;
   /// Number of write results that are remembered for each session, so that repeated writes are recognised. This number
   /// also limits how many writes a client can have in flight.
+  /// A client uses the value of the replica to which it sends its writes, which is usually the head.
   /// Keep it equal at all replicas, or a batch of puts may time out after a lost response.
   std::size_t results_per_session_max = 1024;
   /// Maximum number of client sessions. If the limit is reached, a new session ends the session that has been idle

@@ -67,6 +67,7 @@ class Node:
     write may still take effect. The node's log goes to the logger "artillery".
 
     In a forked child, calls raise NotRunning. So do those of daemon threads at exit, without a traceback.
+    A block that still holds a lock at exit raises LockLost.
     """
 
     if TYPE_CHECKING:  # at run time, the library checks the settings
