@@ -85,6 +85,7 @@ if(ARTILLERY_TOOLS OR ARTILLERY_TESTS)
     WITHOUT "the artillery command and the simulator's command are left out")
 endif()
 
+# Only `artillery bench --target etcd://` needs libnghttp2. ARTILLERY_ETCD=OFF leaves that target out.
 if(ARTILLERY_TOOLS AND ARTILLERY_ETCD)
   artillery_find_library(nghttp2 TARGET nghttp2::nghttp2 PACKAGE nghttp2 PKG_CONFIG libnghttp2 PKG_CONFIG_FIRST)
   artillery_check_dependency(nghttp2 TITLE libnghttp2 TARGET nghttp2::nghttp2 VERSIONS 1.52 1.68 DEBIAN libnghttp2-dev

@@ -12,7 +12,8 @@ struct certificate_files {
   /// Certificate of this node, followed by those of intermediate authorities. Its subject alternative name has a URI
   /// `artillery://<cluster>/<role>/<node id>`. The roles are:
   ///   - `replica`: may do everything
-  ///   - `member`: may take part in membership, and use a chain as a client. Its node runs as with `expect` 0
+  ///   - `member`: may take part in membership, and use a chain as a client. Its node runs as with `expect` 0,
+  ///     and logs a warning if its `expect` is higher
   ///   - `client`: may read and write
   ///   - `observer`: may read. Its writes fail with `errc::invalid_argument`
   /// The node id has 32 hexadecimal digits, and can be left out. Then the certificate is valid for any node.
@@ -29,7 +30,8 @@ struct certificate_files {
 };
 
 /// Returns keys with which nodes prove by certificates who they are when they connect over TCP. All nodes of the
-/// cluster must do this. `keys` still protects datagrams. It may be null for a `replication::client`, which sends none.
+/// cluster must do this: a connection from a node without a certificate is rejected, and both ends log the reason.
+/// `keys` still protects datagrams. It may be null for a `replication::client`, which sends none.
 ///
 /// Throws `key_error` if a file cannot be used: `what()` names the file, the cause and the remedy. Only the owner may
 /// read the private key. Files are read again whenever a module starts, so restart a module before its certificate

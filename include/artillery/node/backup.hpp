@@ -96,8 +96,12 @@ using engine_opener = std::function<std::shared_ptr<const replication::engine>(c
 /// the backup stay valid. A read with a later token fails with `errc::token_void`, waits for as many new writes, or
 /// ignores the token.
 ///
-/// The backup's snapshot never replaces the data of a state machine: the log's `async_run` fails with
-/// `errc::foreign_data`. To allow that for a plain `state_machine`, remove the file `machine/restored`.
+/// The backup's snapshot never replaces a state machine that has applied entries, or reports unreplicated data. The
+/// log's `async_run` then fails with `errc::foreign_data`. To allow the replacement for a plain `state_machine`, remove
+/// the file `machine/restored`.
+///
+/// If several nodes were restored from the same backup, one of them bootstraps the chain. Nodes with different backups
+/// do not bootstrap, and report the conflict `backup_unused`. So does a restored node that finds a running chain.
 ///
 /// Errors: those of `replication::check_backup`; `errc::directory_in_use` (`directory` already holds data of a node, or
 /// another process restores there); `errc::invalid_argument` (the data was restored or forced more than 500 times); or
