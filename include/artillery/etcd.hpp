@@ -37,6 +37,9 @@ struct config {
 /// are open), `std::errc::io_error` (all members have failed), and `errc::table_mismatch` (etcd's revision has fallen;
 /// all open calls fail with it). Throws `std::invalid_argument` for an invalid configuration, and `std::system_error`
 /// if resources are lacking.
+///
+/// A node halts its shards if etcd has another cluster id than before, since a restored or copied table may lack
+/// changes. Only nodes that kept running can notice that etcd's revision has fallen.
 [[nodiscard]] std::shared_ptr<chains::table> open_table(const config& settings);
 
 }  // namespace artillery::etcd

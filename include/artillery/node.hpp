@@ -438,7 +438,7 @@ public:
   /// Replaces the node `gone` by the node `by`. If `by` is a spare node, it first receives a copy. It then votes in
   /// place of `gone`, which becomes a spare. Needs a majority of the voters. If `gone` lost its vote and runs again,
   /// replace it by itself. If `gone` is no voter, `by` only gets a vote that the chain lacks. The call can be repeated
-  /// at any node.
+  /// at any node whose `node_config::expect` is not 0.
   /// Completes: when `by` has the vote and the replica that `gone` had. Stop `gone` only then.
   /// Signature: void(std::error_code).
   /// Errors: errc::unknown_member (`by` is not present, or does not ask to join the chain); errc::invalid_argument
@@ -500,6 +500,7 @@ public:
   /// Moves all replicas and the vote away from the node `which`, and gives it no new ones until `drain_options::undo`.
   /// Completes: when the cluster has stored the drain. With one chain, another node has received the replica by then.
   /// Call `async_wait_settled` before you stop the node.
+  /// An absent node is replaced without waiting for `replace_after`.
   /// The drain survives restarts. One chain stores 31 drains, and then forgets the oldest one of an absent node. A
   /// sharded cluster forgets a drained node that has been absent for `chains::config::replace_after`.
   /// Signature: void(std::error_code, std::string). The text explains each error.
@@ -517,6 +518,8 @@ public:
   /// chooses the `recovery_kind`. The other nodes then join automatically, and set aside the writes that the recovered
   /// chain lacks. Acknowledged writes that no running node has are lost to the chain. So start all nodes that you can,
   /// and read the report before you set `recover_options::is_confirmed`.
+  /// With a `replicated_log`, the call is refused at a node whose state machine is not complete, if that of another
+  /// running node is. If none is complete, the call accepts the loss of older entries.
   /// Signature: void(std::error_code, recovery_report). `recovery_report::explanation` explains each error.
   /// Errors, after which nothing has changed: errc::has_quorum (the cluster needs no recovery); errc::stale_epoch (a
   /// running node has a more complete copy: call the function there); errc::not_serving (this node has no copy, or no

@@ -22,7 +22,7 @@
 
 namespace artillery::chains {
 
-/// Maximum number of replicas that one node is given.
+/// Maximum number of replicas that one node is given. A replica that is moving away does not count.
 inline constexpr std::size_t replicas_per_node_max = 16;
 /// The tag of a node that names its zone. The replicas of a chain are spread over the zones.
 inline constexpr std::string_view zone_tag = "zone";
@@ -46,6 +46,8 @@ struct config {
   std::shared_ptr<chains::table> table = {};
   /// Length of a replica's lease, from 100 ms to one minute. A crash pauses its chains for a little longer. It cannot
   /// change later. With 0 (default), it is 300 ms with a root, 1 s with the preset `wan`, and 3 s with a `table`.
+  /// Each node reads the table about three times per lease, and relies on 84 % of it. So of a lease of 3 s, 1.5 to
+  /// 2.5 s normally remain. That covers most elections in etcd, which take 1 to 2 s with its default timers.
   duration lease{};
   /// A node that is absent for this long is replaced. One that cannot run any replica counts as absent, too.
   duration replace_after = std::chrono::minutes{10};

@@ -177,6 +177,9 @@ struct node_config {
   /// Number of nodes that form the chain. See docs/operating/life-cycle.md.
   /// - 1 (default): a single-node cluster. Its chain is private until `node::async_resize`, or a restart with data
   ///   and a higher number. From then on it is shared, even at size 1, and the node needs a UDP port for its vote.
+  ///   Clients keep their sessions. If nothing was ever written, a node with a higher number behaves like a new one. In
+  ///   a sharded cluster, the placement table counts as written data. While the chain is private, a damaged log or a
+  ///   failed disk stops the node.
   /// - 2 to `expect_max`: the chain is bootstrapped when that many nodes with the same number are known. Those with the
   ///   lowest ids become its replicas and voters. The others are spares, which replace replicas that fail. A node that
   ///   is bound to loopback forms a chain only with nodes on the same host.
@@ -298,6 +301,7 @@ struct node_config {
   /// year. Set it alike at all nodes, and with many chains like `chains::config::replace_after`.
   /// A successor without a `directory` gets a durable vote only if a majority of the votes remains on disk. To skip the
   /// wait for a lost vote, replace the node by itself with `node::async_replace_node`.
+  /// The vote of a node without a `directory` cannot return, so it is replaced as soon as that node leaves or restarts.
   duration replace_after = std::chrono::minutes{10};
   /// With false, votes do not follow replicas, and do not move because of their zone. They still follow a resize, a
   /// drain and a removal. Set it alike at all nodes.
@@ -577,6 +581,7 @@ struct forced_chain {
 /// A single-node cluster refuses all requests with `two_chains` if it finds a shared chain that misses a node with its
 /// id or address. In the first minute, its name counts, too. It also refuses them beside a resized chain, unless it is
 /// not sharded, has data, and has run since before that chain's bootstrap.
+/// To find such a chain, a node with seeds waits for them for up to two gossip intervals before it serves an empty one.
 struct chain_conflict {
   /// Kinds of conflict. docs/operating/life-cycle.md says how to resolve them.
   enum class reason : std::uint8_t {

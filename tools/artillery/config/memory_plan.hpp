@@ -17,6 +17,8 @@ struct memory_plan {
 };
 
 /// Options that are set take precedence. The other sizes have their usual values, or less if `limit` is low.
+/// Each replica's buffers are parts of its share: `limit` divided by the number of shards, or by 16 if there are more.
+/// The limit on its log records also keeps the write-ahead log of an engine short, since a start loads that log.
 [[nodiscard]] memory_plan plan_memory(const agent_options& options, const memory_limit& limit = process_memory_limit());
 
 }  // namespace tool
