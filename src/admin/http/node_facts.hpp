@@ -17,6 +17,7 @@ struct node_facts {
   /// Likewise, but the agent must also be a complete replica of the chain.
   [[nodiscard]] std::string why_no_replica() const;
   /// Like `why_not_ready`, but outages of data chains count only if no chain serves.
+  /// As a readiness probe, it thus keeps one failed shard from taking every pod out of service.
   [[nodiscard]] std::string why_node_not_ready() const;
   /// Explains which replica of this agent is not back in its chain. Empty if all are, or it should have none. It
   /// leaves out chains that no replica serves, once this agent has read its copy.

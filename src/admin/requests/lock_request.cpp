@@ -33,6 +33,9 @@ constexpr artillery::duration offer_time = std::chrono::seconds{2};
 ///
 /// A client may ask for an offer before the token. If it does not accept in time, for example since it is stopped, the
 /// lock passes on. The client waits again when it has answered.
+///
+/// If all replicas restart, or the chain is forced or restored, the client keeps the lock only if the chain answers in
+/// time and still has the key.
 class lock_request final : public long_request {
 public:
   lock_request(std::shared_ptr<session> to, served_node& at)

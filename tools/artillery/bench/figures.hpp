@@ -24,7 +24,8 @@ namespace tool::bench {
 }
 
 /// The operations that succeeded while the system had one configuration, such as one view of the chain. Times count
-/// from the start of the measurement.
+/// from the start of the measurement. An operation counts in the part in which it ends. The load generator looks for a
+/// new epoch every 20 ms.
 struct part {
   system_description system;
   artillery::duration from{};
@@ -73,10 +74,11 @@ struct figures {
   [[nodiscard]] latencies unsent_of(std::size_t kind) const { return unsent.share(shares.at(kind) / 100); }
   /// Whether the load generator's CPU time may have limited the throughput.
   [[nodiscard]] bool is_generator_busy() const { return busiest_share >= 0.8; }
-  /// Whether the load generator's own delays explain much of the 99th percentile.
+  /// Whether the load generator's own delays explain over half of the 99th percentile. They are part of the latency.
   [[nodiscard]] bool is_generator_late() const;
   /// Whether one pause does. `lateness` misses that: most operations that were due during it then wait for a slot.
-  /// In a closed loop: whether one pause took a large share of the time.
+  /// The pause must also exceed 1 % of the run. In a closed loop, a pause counts if it exceeds 100 ms and a tenth of
+  /// the run.
   [[nodiscard]] bool has_generator_paused() const;
   [[nodiscard]] bool lacks_cpu() const { return waiting_share > 0.25; }
   /// Empty if it competed for a CPU, so that its own share proves nothing.

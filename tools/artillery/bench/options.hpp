@@ -37,12 +37,15 @@ struct bench_options {
   /// A measurement ends at the first of these two limits. At least one is set.
   std::optional<artillery::duration> length;
   std::optional<std::uint64_t> operations;
-  artillery::duration warmup{};      ///< before each measurement
-  std::vector<std::uint64_t> rates;  ///< in operations per second, one for each measurement; empty: a closed loop
+  artillery::duration warmup{};  ///< before each measurement
+  /// In operations per second, one for each measurement. Empty means a closed loop. The measurements run in this order
+  /// on the same keys, and each starts without a backlog.
+  std::vector<std::uint64_t> rates;
   artillery::replication::consistency consistency;
   bench::read_place read_at = bench::read_place::any;
+  /// Fixes the random choices. They also depend on `threads`, and on when inserts are acknowledged.
   std::uint64_t seed = 1;
-  std::string key_file;  ///< empty: none
+  std::string key_file;  ///< empty: none. It is read only at the start
   std::string label;     ///< name of the system in the results; empty: its own
   std::string title;     ///< name of the load in the results; empty: its shares
   bool keeps_objects = false;

@@ -13,7 +13,8 @@ constexpr std::uint64_t scrambled_ranks = 10'000'000'000;
 
 /// Returns the number of objects onto which the ranks are hashed. It is fixed, so that inserts do not change which
 /// objects are popular, and has room for twice the expected inserts, as in YCSB. The upper limit keeps draws cheap,
-/// since each draw of a missing object is repeated.
+/// since each draw of a missing object is repeated. A run with only a time limit has no expected inserts, so it draws
+/// from the loaded objects.
 std::uint64_t scrambled_range_for(const workload& wanted, std::uint64_t objects, std::uint64_t operations) {
   const double inserts = static_cast<double>(operations) * wanted.share_of(operation::insert) / 100;
   return std::min(objects + static_cast<std::uint64_t>(2 * inserts), 10 * objects);

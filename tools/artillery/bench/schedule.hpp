@@ -39,7 +39,7 @@ struct pace {
 /// At a fixed rate, operation n is due at n / rate, whatever happened to earlier ones. So a backlog needs no memory.
 class schedule {
 public:
-  /// A backlog is still sent for this long after `pace::length`.
+  /// A backlog is still sent for this long after `pace::length`. Without a time limit, all operations are sent.
   static constexpr std::chrono::seconds catch_up_max{1};
 
   explicit schedule(const pace& wanted);

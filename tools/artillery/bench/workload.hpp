@@ -10,6 +10,7 @@
 /// The parts of `artillery bench`.
 namespace tool::bench {
 
+/// `update` writes the whole value. `read_update` reads a key and then writes it, without a condition.
 enum class operation : std::uint8_t { read, update, insert, read_update, scan };
 inline constexpr std::array<std::string_view, 5> operation_names{"read", "update", "insert", "read-update", "scan"};
 

@@ -15,6 +15,7 @@ namespace tool::redis {
 
 /// A circuit breaker for each of many chains. Replies keep the order of their requests, so each request that waits for
 /// a dead chain delays those for healthy ones. After a timeout, probes wait for the chain, and requests fail at once.
+/// Each of the agent's threads detects an outage separately.
 class chain_outages {
 public:
   /// A chain that lacks copies may answer reads, but no writes.

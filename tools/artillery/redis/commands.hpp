@@ -124,7 +124,7 @@ void echo(conversation& in, const arguments& request);
 [[nodiscard]] step echo_step(const arguments& request);
 void hello(conversation& in, const arguments& request);
 /// After a SELECT of a database other than 0, the connection refuses commands on keys until SELECT 0 or RESET. So
-/// `redis-cli -n 1 flushdb` deletes nothing.
+/// `redis-cli -n 1 flushdb` deletes nothing. Such a SELECT after MULTI makes EXEC fail.
 void select(conversation& in, const arguments& request);
 /// Replies with OK, and has no effect.
 [[nodiscard]] step ok_step(const arguments& request);

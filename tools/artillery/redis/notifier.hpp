@@ -43,6 +43,10 @@ enum class topic : std::uint8_t { channel, pattern };
 /// Events follow the reply to their write, so a new subscriber may receive those of writes that completed just before.
 /// A write that keeps a TTL, such as SET KEEPTTL, causes `set` and then `expire`. The end of a key's session causes
 /// `expired`. There are no `keymiss` events.
+///
+/// The setting at the time of the event applies, even if it was changed after the write. SET with a time in the past
+/// causes `del` if the key existed, and no event otherwise. Several changes of a key in one transaction become `set`,
+/// `del`, `expire` or `persist`. Other channels can be subscribed to, but carry no messages.
 class notifier {
 public:
   using names = std::set<std::string, std::less<>>;

@@ -76,7 +76,7 @@ public:
   [[nodiscard]] virtual std::size_t further_copies() const = 0;
   /// The state of the agent, in the format of the command INFO. The section Keyspace is not part of it. `used_memory`
   /// is the agent's resident memory. With sharding, `chains` and `chain_epoch_sum` replace `chain_role` and
-  /// `chain_epoch`.
+  /// `chain_epoch`, and `used_memory_dataset` is absent. The sum changes with the view of any shard.
   [[nodiscard]] virtual std::string info() const = 0;
   /// Passes on the lines of the section Keyspace. If the chain does not answer within 1 s, it uses the previous count.
   /// A count of over 1,000 keys is cached for 20 times as long as it took. `expires` includes large values and keys of

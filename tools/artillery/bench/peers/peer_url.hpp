@@ -10,7 +10,7 @@ namespace tool::bench {
 
 enum class peer_protocol : std::uint8_t { redis, etcd };
 
-/// The value of --target.
+/// The value of --target. The default ports are 6379 for Valkey and Redis, and 2379 for etcd.
 struct peer_url {
   peer_protocol protocol = peer_protocol::redis;
   std::vector<server_address> servers;  ///< at least one
