@@ -308,7 +308,8 @@ struct replica_config {
   std::size_t replicas_min = 1;
   /// @{
   /// Time for which a node that failed more than once is not admitted again. The time doubles from `readmit_min` to
-  /// `readmit_max`. One that left has not failed: see `peer_hint::left`.
+  /// `readmit_max`. One that left has not failed: see `peer_hint::left`. The time is at most `readmit_min` while the
+  /// chain has one replica, at most half of its size, or fewer than `replicas_min`.
   duration readmit_min = std::chrono::seconds{1};
   duration readmit_max = std::chrono::minutes{1};
   /// @}

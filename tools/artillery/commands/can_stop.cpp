@@ -69,7 +69,8 @@ void add_can_stop_command(CLI::App& app, std::optional<command>& chosen) {
       app.add_subcommand("can-stop", "Tell whether any one agent of the chain can be stopped without loss");
   can_stop->footer(
       R"(Exit code 0: yes. Exit code 1: no; the message says what is missing, a complete copy or a voter. In a rolling
-restart, run this command after each restarted agent, before you stop the next one.
+restart, run this command after each restarted agent, before you stop the next one. With sharding, every shard must
+be fully replicated, and the root must be able to lose a node.
 
 Examples:
   artillery can-stop

@@ -181,8 +181,8 @@ passed. In these cases the program was not started.
 
 The program gets the key in $ARTILLERY_LOCK_KEY, and a fencing token in $ARTILLERY_LOCK_TOKEN: a version that is higher
 for each later holder. Without a program, the command prints the token, and holds the lock until SIGINT or SIGTERM.
-Signals are forwarded to the program. After SIGKILL, the lock is released at once, and the program is killed, but not
-its children.
+SIGINT, SIGQUIT, SIGTERM, SIGHUP, SIGUSR1, SIGUSR2, SIGALRM and SIGPIPE are forwarded to the program. If another signal
+kills the command, the lock is released at once, and the program is killed, but not its children.
 
 Exit code 10: the lock was lost. That happens if the agent exits, hangs for half of --ttl or cannot renew the lock, or
 if another client changes the key. The program then gets SIGTERM. After a sixth of --ttl, at most 2 s, it is killed

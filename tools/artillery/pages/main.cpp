@@ -14,8 +14,9 @@ namespace {
 /// Replaces the defaults that depend on the user and the machine, since the pages are read elsewhere.
 void generalize_defaults(CLI::App& command) {
   for (CLI::App* each : command.get_subcommands([](CLI::App*) { return true; })) generalize_defaults(*each);
-  if (CLI::Option* cluster = command.get_option_no_throw("--cluster")) cluster->default_str("local-USER");
-  if (CLI::Option* name = command.get_option_no_throw("--name")) name->default_str("the name of the host");
+  if (command.get_option_no_throw("--socket") == nullptr) return;  // the commands of discovery have other defaults
+  command.get_option("--cluster")->default_str("local-USER");
+  command.get_option("--name")->default_str("the name of the host");
 }
 
 }  // namespace
