@@ -180,12 +180,12 @@ function(artillery_test name)
   endif()
 endfunction()
 
-# artillery_example(<name> [SOURCES <file>...] [LINKS <module or target>...] [ARGUMENTS <argument>...])
+# artillery_example(<name> [SOURCES <file>...] [LINKS <module or target>...] [ARGUMENTS <argument>...] [TIER system])
 #
 # Adds a small program that uses public headers only. It is built as example_<name>, and ctest runs it. The default
 # source is <name>.cpp.
 function(artillery_example name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;LINKS;ARGUMENTS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "TIER" "SOURCES;LINKS;ARGUMENTS")
   if(NOT arg_SOURCES)
     set(arg_SOURCES ${name}.cpp)
   endif()
@@ -194,11 +194,16 @@ function(artillery_example name)
   artillery_link_names(links ${arg_LINKS})
   target_link_libraries(example_${name} PRIVATE ${links} artillery_warnings)
   set_target_properties(example_${name} PROPERTIES CXX_EXTENSIONS OFF)
-  if("node" IN_LIST arg_LINKS OR "membership" IN_LIST arg_LINKS OR "replication" IN_LIST arg_LINKS)
+  if("node" IN_LIST arg_LINKS OR "membership" IN_LIST arg_LINKS OR "replication" IN_LIST arg_LINKS
+      OR "chains" IN_LIST arg_LINKS)
     artillery_reuse_precompiled(example_${name} artillery_example_headers)
   endif()
   add_test(NAME "example: ${name}" COMMAND example_${name} ${arg_ARGUMENTS})
   set_tests_properties("example: ${name}" PROPERTIES TIMEOUT 60 LABELS example)
+  if(arg_TIER)
+    artillery_tier(${arg_TIER} example_${name})
+    set_property(TEST "example: ${name}" APPEND PROPERTY LABELS ${arg_TIER})
+  endif()
 endfunction()
 
 # artillery_python_test(<name> <labels> <script> [<argument>...])

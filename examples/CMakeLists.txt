@@ -53,18 +53,19 @@ set_tests_properties("example: lease_election finds and shrinks its planted bug"
   PASS_REGULAR_EXPRESSION "shrunk in [0-9]+ runs: [^\n]* faults [0-9][0-9] -> [1-9],.*crashes.*two nodes lead at once\nreplay: ")
 set_tests_properties("example: lease_election on real sockets" PROPERTIES TIMEOUT 60 LABELS example)
 
+# Examples that need another library are in the system tier.
 if(artillery_has_json)
-  artillery_example(events_json LINKS membership nlohmann_json::nlohmann_json)
+  artillery_example(events_json LINKS membership nlohmann_json::nlohmann_json TIER system)
 endif()
 if(artillery_has_Boost)
-  artillery_example(boost_asio SOURCES boost_asio/main.cpp boost_asio/settings.cpp LINKS node artillery::boost)
+  artillery_example(boost_asio SOURCES boost_asio/main.cpp boost_asio/settings.cpp LINKS node artillery::boost TIER system)
   set_source_files_properties(boost_asio/main.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON)  # they contain standalone Asio
 endif()
 if(artillery_has_lmdb)
-  artillery_example(lmdb_engine LINKS node artillery::lmdb ARGUMENTS "${CMAKE_CURRENT_BINARY_DIR}/lmdb_engine")
+  artillery_example(lmdb_engine LINKS node artillery::lmdb ARGUMENTS "${CMAKE_CURRENT_BINARY_DIR}/lmdb_engine" TIER system)
 endif()
 if(artillery_has_sqlite AND TARGET artillery_admin)  # tests/system/sqlite runs it under faults
-  artillery_example(sqlite LINKS admin node artillery::sqlite ARGUMENTS "${CMAKE_CURRENT_BINARY_DIR}/sqlite")
+  artillery_example(sqlite LINKS admin node artillery::sqlite ARGUMENTS "${CMAKE_CURRENT_BINARY_DIR}/sqlite" TIER system)
   set_tests_properties("example: sqlite" PROPERTIES FAIL_REGULAR_EXPRESSION "(^|\n)(failed|refused) ")
 endif()
 if(artillery_has_Rocksdb AND TARGET artillery_admin)  # a server, which tests/system/rocksdb runs
