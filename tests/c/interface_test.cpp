@@ -210,7 +210,7 @@ TEST_CASE("a map refuses what only the chain can do, and invalid lists") {
       {{ARTILLERY_STEP_PUT, key, key, {0, 0}, 0}, {ARTILLERY_STEP_ADD, key, key, {0, 0}, 5}}};
   node.refuses(artillery_state_write(node.at, steps.data(), 2, nullptr), "step 1: the kind is 6");
   steps[1].kind = ARTILLERY_STEP_PUT;
-  node.refuses(artillery_state_write(node.at, steps.data(), 2, nullptr), "no lifetime");
+  node.refuses(artillery_state_write(node.at, steps.data(), 2, nullptr), "no TTL");
   node.refuses(artillery_state_write(node.at, nullptr, 1, nullptr), "NULL");
   node.refuses(artillery_state_write(node.at, steps.data(), SIZE_MAX, nullptr), "65536", ARTILLERY_TOO_LARGE);
   artillery_options options = defaults();

@@ -84,7 +84,7 @@ class Test(unittest.IsolatedAsyncioTestCase):
             await anext(await node.watch("k", after=page.as_of))
 
     async def test_wrong_settings_of_chains(self):
-        for settings, cause in (({"copies": 2}, "set chains"), ({"chains": 4, "expect": 3}, "directory"),
+        for settings, cause in (({"copies": 2}, "set `chains`"), ({"chains": 4, "expect": 3}, "directory"),
                                 ({"chains": 0}, "1 to 1024"), ({"chains": 2**60}, "1 to 1024")):
             with self.assertRaisesRegex(InvalidArgument, cause):
                 await self.node(**settings)

@@ -186,7 +186,7 @@ class Test(unittest.IsolatedAsyncioTestCase):
     async def test_a_refused_write_changes_nothing(self):
         node = await self.node()
         state = node.state
-        with self.assertRaisesRegex(artillery.MapFull, "erase") as caught:
+        with self.assertRaisesRegex(artillery.MapFull, "delete") as caught:
             await state.write({str(number): bytes(VALUE_MAX) for number in range(8)})
         self.assertIs(caught.exception.status, Status.MAP_FULL)
         for call in (state.put("k" * 257, ""), state.put("k", bytes(VALUE_MAX + 1)), state.write({"k": "v", "": None}),

@@ -66,7 +66,7 @@ TEST_CASE("a backup of two chains, restored at two nodes, founds a cluster of fo
   CHECK(restore_backups(files, all.folder("d"), {4, 2, 2}).restored == std::vector<std::size_t>{2, 3});
 
   for (const char* each : {"a", "b", "c"}) all.start(each);
-  all.wait_for("b", [](const status& known) { return known.remark.find("data of chains 2, 3") != std::string::npos; });
+  all.wait_for("b", [](const status& known) { return known.remark.find("data of shards 2, 3") != std::string::npos; });
   all.start_all({"d"});
   CHECK(all.count(all["b"]) == 21);
   for (int i = 0; i < 20; ++i) CHECK(all.read("b", "key" + std::to_string(i)) == std::to_string(i));
@@ -160,8 +160,8 @@ TEST_CASE("files make a backup only if each chain of one cluster has exactly one
   const auto problem_with = [](std::vector<backup_source> files) { return artillery::chains::arrange(files); };
   CHECK(problem_with({source(1, 2), source(0, 2, "")}).empty());
   CHECK(problem_with({}).find("no backup file") != std::string::npos);
-  CHECK(problem_with({source(1, 4), source(2, 4)}).find("chains 0, 3") != std::string::npos);
-  CHECK(problem_with({source(0, 2), source(0, 2)}).find("the same chain") != std::string::npos);
+  CHECK(problem_with({source(1, 4), source(2, 4)}).find("shards 0, 3") != std::string::npos);
+  CHECK(problem_with({source(0, 2), source(0, 2)}).find("the same shard") != std::string::npos);
   CHECK(problem_with({source(0, 2), source(1, 2, "bank")}).find("different clusters") != std::string::npos);
   CHECK(problem_with({source(0, 2), source(1, 4)}).find("different clusters") != std::string::npos);
 }

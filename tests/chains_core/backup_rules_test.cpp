@@ -119,7 +119,7 @@ TEST_CASE("a lost chain takes only its own backup, and a doubtful one only with 
 
   SECTION("another number of chains") {
     backup.chain = replication::chain_share{1, 4}.number();
-    CHECK_THAT(checks.check_header(backup).explanation, Catch::Contains("chain 1 of 4, not of chain 1 of 2"));
+    CHECK_THAT(checks.check_header(backup).explanation, Catch::Contains("shard 1 of 4, not of shard 1 of 2"));
   }
   SECTION("another cluster, whose versions must be lower") {
     backup.cluster = "bank";

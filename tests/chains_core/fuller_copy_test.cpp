@@ -46,7 +46,7 @@ TEST_CASE("a recovery leaves a chain alone that restarts from a disk") {
   };
   const bytes returning = encode_report({{.is_returning = true}});
   CHECK(plan_for(returning).error == errc::has_quorum);
-  CHECK_THAT(plan_for(returning).report.explanation, Catch::Contains("restarts chain 0 from its disk"));
+  CHECK_THAT(plan_for(returning).report.explanation, Catch::Contains("restarts shard 0 from its disk"));
   const bytes of_0_4 = returning.slice(0, returning.size() - 1);
   CHECK(plan_for(of_0_4).chains == std::vector<std::size_t>{0});
   known.chains.front().view.replicas.front().id.node = {1, 3};  // the node has missed this view

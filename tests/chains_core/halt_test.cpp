@@ -110,7 +110,7 @@ TEST_CASE("a record of a lost view halts its node, and the stale node that resta
     output out;
     request_id next = 1;
     const rebuild_plan plan = plan_rebuild(found, {}, hosts, 1, {site.fleet.settings(), stale.now, out, next});
-    CHECK_THAT(plan.report.warnings.at(1), Contains("chain 0 may have writes from before"));
+    CHECK_THAT(plan.report.warnings.at(1), Contains("shard 0 may have writes from before"));
   }
 }
 

@@ -209,7 +209,7 @@ TEST_CASE("a stalled move waits until another node can take it", "[chains][place
   }
   fleet.resize(3);
   REQUIRE(fleet.settle());
-  CHECK_THAT(advice_of(fleet), Contains("makes no progress: the chain's tail cannot connect to"));
+  CHECK_THAT(advice_of(fleet), Contains("makes no progress: the shard's tail cannot connect to"));
   fleet.add();
   require_rest(fleet);
   CHECK_THAT(advice_of(fleet), Contains("was abandoned") && !Contains("makes no progress"));

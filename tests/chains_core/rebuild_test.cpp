@@ -149,7 +149,7 @@ TEST_CASE("the remedy for lost chains has the id of each node and the number of 
   REQUIRE(known.health.find(finding_code::chain_unavailable) != nullptr);
   CHECK_THAT(known.health.find(finding_code::chain_unavailable)->remedy,
              Contains("`artillery drain " + to_string(all.b) + " --no-wait`") && Contains("`artillery recover`") &&
-                 Contains("`artillery restore FILE --chain 1`"));
+                 Contains("`artillery restore FILE --shard 1`"));
 }
 
 }  // namespace

@@ -64,7 +64,7 @@ TEST_CASE("a command that fails names the cause and changes nothing", "[commands
   fails("faulty", "throws", errc::command_failed, "out of stock");
   fails("faulty", "loops", errc::budget_exceeded, "20000 steps");
   fails("faulty", "hides", errc::invalid_argument, "invalid key");
-  fails("faulty", "spreads", errc::too_large, "10000 objects");
+  fails("faulty", "spreads", errc::too_large, "10000 keys");
   fails("faulty", "talks", errc::too_large, "the limit is 16384");
   fails("typo", "", errc::unknown_command, "'typo'");
   fails("", "", errc::invalid_argument, "1 to 255 bytes");

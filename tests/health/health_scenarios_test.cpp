@@ -79,7 +79,7 @@ TEST_CASE("chains whose replicas have all restarted without data are unavailable
   CHECK(host.health_after(1s).is_ready());  // another replica may be about to drop this one
   const health_report health = host.health_after(3s);
   CHECK_FALSE(health.is_ready());
-  CHECK_THAT(host.core->status(host.facts.now).remark, Contains("no replica serves chains 0, 1, 2, 3"));
+  CHECK_THAT(host.core->status(host.facts.now).remark, Contains("no replica serves shards 0, 1, 2, 3"));
   const auto elsewhere = detail::decode_findings(detail::encode_findings(health.findings, host.settings.id), {1, 1});
   CHECK_FALSE(health_report{elsewhere.value()}.is_ready());
 
@@ -146,7 +146,7 @@ TEST_CASE("alarms and errors of a replica reach other nodes with their text, and
   const bytes answer = detail::encode_findings(host.health_after(1s).findings, host.settings.id);
   const health_report seen{detail::decode_findings(answer, host.settings.id).value()};
   REQUIRE(seen.findings.size() == 2);
-  CHECK_THAT(seen.findings[0].text(), Contains("chain 3 at this node has ended: Corruption: bad block"));
+  CHECK_THAT(seen.findings[0].text(), Contains("shard 3 at this node has ended: Corruption: bad block"));
   CHECK_THAT(seen.findings[1].text(), Contains("see aside-7"));
   CHECK(seen.findings[1].node == host.settings.id);
   CHECK(seen.findings[1].chain == 3U);

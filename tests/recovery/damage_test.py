@@ -181,14 +181,14 @@ def test_objects_that_other_options_leave_unused_are_named(cluster):
     alone.rename(a.directory / "alone")
     cluster.start(a)
     a.check_objects(2)
-    check(a.advice(r"does not use the objects in \S+/alone"), "status does not name the unused objects")
+    check(a.advice(r"does not use the data in \S+/alone"), "status does not name the unused objects")
     a.stop()
     cluster.start(a, expect=1)
     a.check_objects(2)  # the first start has chosen for good
     a.stop()
     a.launch("--in-memory")
     a.wait_for_start()
-    wait_until("status names the log", lambda: a.advice(r"does not use the objects in \S+/chain"))
+    wait_until("status names the log", lambda: a.advice(r"does not use the data in \S+/chain"))
 
 
 def test_status_names_a_damaged_log_while_the_chain_lacks_its_data(cluster):

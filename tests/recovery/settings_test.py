@@ -163,4 +163,4 @@ def test_settings_that_allow_one_copy_of_many_chains_cause_a_warning(cluster):
     start_with([a, b], "--chains", "2", expect=2)
     a.put("key")
     b.stop()
-    shows(a, r"only one copy of chains 0, 1")
+    shows(a, r"only one copy of shards 0, 1")

@@ -101,7 +101,7 @@ TEST_CASE("get distinguishes a missing object from an empty value", "[tool][agen
   const finished absent = agent.command({"get", "nothing", "--raw"});
   CHECK(absent.code == 6);
   CHECK(absent.out.empty());
-  CHECK_THAT(absent.err, Catch::Contains("there is no object 'nothing'"));
+  CHECK_THAT(absent.err, Catch::Contains("there is no key 'nothing'"));
   CHECK(json::parse(agent.command({"get", "nothing", "-o", "json"}).out).at("found") == false);
   REQUIRE(agent.command({"put", "empty", ""}).code == 0);
   CHECK(agent.command({"get", "empty", "--raw"}).code == 0);

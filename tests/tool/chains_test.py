@@ -212,7 +212,7 @@ def backups():
 
     with subprocess.Popen(a.command("backup", "-", "--chain", "0"), stdout=subprocess.PIPE) as unread:
         unread.stdout.read(1)
-        refuses(a, ["backup", folder], 1, "chain 0 was not written", "already makes a backup")
+        refuses(a, ["backup", folder], 1, "shard 0 was not written", "already makes a backup")
         unread.kill()
     check(sorted(file.name for file in folder.iterdir()) == ["chain-1.backup", "chain-2.backup"],
           "a chain that the agent refuses does not keep it from writing the others")
@@ -229,8 +229,8 @@ def lost_chain():
     refuses(c, ["chain", "restart", "--chain", lost, "--yes"], 1, "is not lost")
     c.kill()  # even in a forced leave, another node may get a copy in time
     wait_until("a misses c", lambda: sum(node["present"] for node in json_of(a, "status")["chains"]["nodes"]) == 2)
-    shows(a, f"no replica serves chain {lost}")
-    refuses(a, ["scan", "--timeout", "200ms"], 4, f"no replica serves chain {lost}")
+    shows(a, f"no replica serves shard {lost}")
+    refuses(a, ["scan", "--timeout", "200ms"], 4, f"no replica serves shard {lost}")
     refuses(a, ["chain", "restart", "--chain", lost], 8, "--yes", "No other agent that answered holds data")
     refuses(a, ["chain", "restart", "--chain", lost, "--yes"], 1, "artillery drain NODE")
     text_of(a, "drain", "c", "--no-wait")
@@ -291,7 +291,7 @@ def bad_input():
         does_not_start(options, 2, text)
     (layout := pathlib.Path(cluster.folder, "eight", "chains")).mkdir(parents=True)
     (layout / "layout").write_text("format 1\nchains 8\ntable root\ncluster 7\n")
-    does_not_start([*many[:4], "--dir", layout.parent, "--seed", "127.0.0.1:1"], 1, "a cluster with 8 chains")
+    does_not_start([*many[:4], "--dir", layout.parent, "--seed", "127.0.0.1:1"], 1, "a cluster with 8 shards")
     (file := pathlib.Path(cluster.folder, "agent.toml")).write_text('expect = 3\nchains = 4\n')
     does_not_start(["--config", file], 2, "agent.toml:2", "add --dir")
 
@@ -308,7 +308,7 @@ def bad_input():
     wait_until("c has stored its cluster", lambda: os.path.exists(f"{cluster.folder}/c/chains/layout"))
     text_of(c, "leave", *WAIT)
     does_not_start(["--dir", f"{cluster.folder}/c"], 2, "--chains", "nothing was changed")
-    does_not_start(["--dir", f"{cluster.folder}/c", "--chains", "3", "--expect", "2"], 1, "cluster with 2 chains")
+    does_not_start(["--dir", f"{cluster.folder}/c", "--chains", "3", "--expect", "2"], 1, "cluster with 2 shards")
     c = start("c", "--chains", "2", "--copies", "3", expect="2")
     check(text_of(c, "get", "k", "--raw", *WAIT) == "v", "the refused starts have changed nothing")
 
@@ -448,7 +448,7 @@ def health():
     text_of(a, "put", "k", "--file", str(large), *WAIT)
     full = finding_at(client, "memory_full")
     check(full["remote"] and full["chain"] is not None and "--memory-max" in full["remedy"], f"it is complete: {full}")
-    shows(client, f"at {full['node_name']}: the replica of chain {full['chain']}")
+    shows(client, f"at {full['node_name']}: the replica of shard {full['chain']}")
 
     wait_until("each agent has one chain", lambda: hosts_at(a)["c"]["replicas"] == 1)
     c.kill()

@@ -239,13 +239,11 @@ TEST_CASE("an invalid option of another command is rejected with its name and th
           "[tool][command line]") {
   require_refused({
       {{},
-       "subcommand",
-       "members id tags join advertise forget leave watch reachability status metrics can-stop version event send "
-       "query answer"},
+       "a command is missing",
+       "members watch id tags join advertise forget reachability owners event send query answer"},
       {{"frobnicate"},
        "frobnicate",
-       "members id tags join advertise forget leave watch reachability status metrics can-stop version event send "
-       "query answer"},
+       "members watch id tags join advertise forget reachability owners event send query answer"},
       {{"get"}, "KEY", "artillery get --help"},
       {{"get", ""}, "KEY", "expected 1 to 1024 bytes"},
       {{"get", std::string(1025, 'k')}, "KEY", "expected 1 to 1024 bytes"},
@@ -517,7 +515,7 @@ TEST_CASE("an invalid option of discovery is rejected with its name and the allo
       {{"discover", "--provider", "gossip"}, "--provider", "links|"},
       {{"discover", "--provider", "directory"}, "--provider", "directory:DIR"},
       {{"discover", "--provider", "links:eth0"}, "--provider", "no argument"},
-      {{"discover", "--port", "0"}, "--port", "1 to 65535"},
+      {{"discover", "--port", "0"}, "--discovery-port", "1 to 65535"},
       {{"agent", "--provider", "links", "--no-discovery"}, "--provider", "--no-discovery"},
       {{"agent", "--remote-link", "10.0.0.1", "--no-discovery"}, "--remote-link", "--no-discovery"},
       {{"agent", "--remote-link", "b.test"}, "--remote-link", "such as 10.0.0.5"},

@@ -172,7 +172,7 @@ def figures(cluster):
     wait_until("an agent without a replica has the metrics of both replicas",
                lambda: len(re.findall(r'replica_disk_bytes{.*replica="[ab]".*} [1-9]', client.get("/metrics").body)) == 2)
     wait_until("its status shows both",
-               lambda: len(re.findall(r"machine +[ab] .* lag 0 records.* sync .* on disk", client.run("status").stdout)) == 2)
+               lambda: len(re.findall(r"replica +[ab] .* lag 0 records.* sync .* on disk", client.run("status").stdout)) == 2)
 
 
 def metrics_of_many_chains():

@@ -109,10 +109,10 @@ TEST_CASE("a lock command passes signals on to its program, and keeps the lock",
 
 TEST_CASE("a lost lock ends the program and its descendants", "[tool][lock]") {
   running_agent agent;
-  const std::string cause = GENERATE("erased", "closed the connection", "no answer in time");
+  const std::string cause = GENERATE("deleted", "closed the connection", "no answer in time");
   lock_holder holder{agent, "holder", "3s", "trap '' TERM; echo held; cat; true"};
   (void)tests::next_line(holder.process);
-  if (cause == "erased") {
+  if (cause == "deleted") {
     REQUIRE(agent.command({"del", "job"}).code == 0);
   } else {
     agent.process().signal(cause == "no answer in time" ? SIGSTOP : SIGKILL);

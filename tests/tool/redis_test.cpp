@@ -280,7 +280,7 @@ TEST_CASE("a Redis client learns which commands exist", "[redis]") {
   CHECK(one.say("COMMAND COUNT") == ":55\r\n");
   CHECK(one.say("COMMAND").starts_with("*55\r\n*10\r\n$6\r\nappend\r\n:3\r\n*3\r\n+write\r\n+denyoom\r\n+fast\r\n"));
   CHECK(one.say("COMMAND DOCS get") ==
-        "*2\r\n$3\r\nget\r\n*6\r\n$7\r\nsummary\r\n$30\r\nReturns the value of an object\r\n$5\r\nsince\r\n$5\r\n1.0.0"
+        "*2\r\n$3\r\nget\r\n*6\r\n$7\r\nsummary\r\n$26\r\nReturns the value of a key\r\n$5\r\nsince\r\n$5\r\n1.0.0"
         "\r\n$5\r\ngroup\r\n$6\r\nstring\r\n");
   CHECK(one.say("COMMAND INFO nothing") == "*1\r\n$-1\r\n");
   CHECK(one.say("SELECT 1").starts_with("-ERR DB index is out of range"));
@@ -527,14 +527,14 @@ TEST_CASE("an erasure that fails at one of many chains never claims that nothing
   one.chain.answer_next();
   CHECK(one.replies().empty());
   const auto [fault, reply] = GENERATE(table<std::error_code, std::string>({
-      {std::error_code{}, "-ERR only a part of the keys was erased, at least 1"},
+      {std::error_code{}, "-ERR only a part of the keys was deleted, at least 1"},
       {make_error_code(errc::outcome_unknown), "-ERR the outcome is unknown"},
   }));
   one.chain.fault = fault;
   one.chain.answer_next();
   CHECK(one.replies().starts_with(reply));
   one.chain.fault = errc::timed_out;
-  CHECK(one.say("FLUSHALL").starts_with("-ERR only a part of the keys was erased, or none"));
+  CHECK(one.say("FLUSHALL").starts_with("-ERR only a part of the keys was deleted, or none"));
 }
 
 TEST_CASE("only an agent with many chains shows itself to Redis clients as a cluster", "[redis]") {

@@ -251,7 +251,7 @@ TEST_CASE("a load that exceeds the memory of either side is refused", "[bench]")
   limits.limit_room(5 << 20, 3 << 20, "maxmemory");
   CHECK_NOTHROW(require_room(options_of_command("bench --objects 2000 --value-size 1000"), limits));
   CHECK_THROWS_WITH(require_room(options_of_command("bench --objects 2100 --value-size 1000"), limits),
-                    Catch::Contains("room for 2 MiB: lower --objects or --value-size, or raise maxmemory"));
+                    Catch::Contains("room for 2 MiB: lower --key-count or --value-size, or raise maxmemory"));
   CHECK_THROWS(require_room(options_of_command("bench --objects 1 --workload insert=100 --operations 99999"), limits));
 }
 

@@ -252,7 +252,7 @@ TEST_CASE("the check of a machine names each fault", "[machines]") {
       {flaw::counts_calls, "last_applied is 1: expected 6"},
       {flaw::snapshot_consumes, "must not change the state"},
       {flaw::partial_snapshot, "in an empty state machine"},
-      {flaw::load_keeps_index, "in an empty machine: last_applied is 0"},
+      {flaw::load_keeps_index, "in an empty state machine: last_applied is 0"},
       {flaw::load_merges, "in an older state machine"},
       {flaw::load_never_goes_back, "in a newer state machine"},
       {flaw::load_is_not_stored, "reopened after load_snapshot"},

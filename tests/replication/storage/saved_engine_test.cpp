@@ -111,7 +111,7 @@ TEST_CASE("a log does not release an engine that cannot be saved", "[replication
     CHECK(one.synced == 1);
     CHECK_THAT(one.problem, Catch::Contains("bad block"));
   }
-  CHECK_THAT(one.problem, Catch::Contains("Nothing was erased"));
+  CHECK_THAT(one.problem, Catch::Contains("Nothing was deleted"));
 }
 
 TEST_CASE("a log fills an engine anew only if it has all that the engine has", "[replication][engine]") {

@@ -118,7 +118,7 @@ TEST_CASE("a write succeeds only if every server confirms it", "[peers]") {
   CHECK(write("+OK\r\n:2\r\n*2\r\n:1\r\n:0\r\n").starts_with("only 1 of 3 servers fsynced"));
   CHECK(write("+OK\r\n:2\r\n*2\r\n:0\r\n:2\r\n").starts_with("only 2 of 3 servers fsynced"));
   CHECK(write("-OOM\r\n:2\r\n*2\r\n:1\r\n:2\r\n") ==
-        "the server refused a command: OOM (lower --objects or --value-size, or raise its maxmemory)");
+        "the server refused a command: OOM (lower --key-count or --value-size, or raise its maxmemory)");
   CHECK(write("+OK\r\n:2\r\n*2\r\n:1\r\n:2\r\n") == "0 records");
 }
 
