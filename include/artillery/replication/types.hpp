@@ -662,6 +662,7 @@ struct replica_status {
   std::vector<member> candidates;        ///< nodes that ask to join and are not admitted yet; reported only by the tail
   /// Maximum size in bytes of a value that the chain accepts, as known to this replica. For the chain as a whole, the
   /// value in the status of the head applies.
+  /// At other replicas, this field and `value_size_set_by` cover only the replicas from that one to the tail.
   std::size_t value_size_max = 0;
   replica_id value_size_set_by{};  ///< the replica whose configuration determines `value_size_max`
   /// Nodes that failed repeatedly while this replica followed the chain. A node whose time is over may return now.
