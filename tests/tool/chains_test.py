@@ -282,7 +282,7 @@ def bad_input():
     many = ["--chains", "4", "--expect", "3", *folder]
     for options, text in ((["--chains", "1025"], "1 to 1024"), (["--chains", "17", *folder], "16"),
                           (many[:4], "add --dir"), ([*many, "--no-leases"], "--no-leases"),
-                          (["--copies", "2"], "--chains"),
+                          (["--copies", "2"], "--shards"),
                           (["--replace-after", "25h"], "0s to 24h"), (["--engine", "rocksdb"], "add --dir"),
                           (["--engine", "rocksdb", "--in-memory", *folder], "--in-memory"),
                           (["--authority", "etcd:"], "etcd:https://"), (["--authority-ca", "ca"], "needs --authority"),
@@ -307,7 +307,7 @@ def bad_input():
     refuses(other, ["get", "k", "--timeout", "100ms"], 4)
     wait_until("c has stored its cluster", lambda: os.path.exists(f"{cluster.folder}/c/chains/layout"))
     text_of(c, "leave", *WAIT)
-    does_not_start(["--dir", f"{cluster.folder}/c"], 2, "--chains", "nothing was changed")
+    does_not_start(["--dir", f"{cluster.folder}/c"], 2, "--shards", "nothing was changed")
     does_not_start(["--dir", f"{cluster.folder}/c", "--chains", "3", "--expect", "2"], 1, "cluster with 2 shards")
     c = start("c", "--chains", "2", "--copies", "3", expect="2")
     check(text_of(c, "get", "k", "--raw", *WAIT) == "v", "the refused starts have changed nothing")
@@ -455,7 +455,7 @@ def health():
     c = start("c", *options)
     finding_at(c, "chain_unavailable")
     for agent in (a, c, client):
-        agent.wait_for("/readyz", 503, "no replica serves chain")
+        agent.wait_for("/readyz", 503, "no replica serves shard")
         agent.wait_for("/readyz/node", 200)
     wait_until("a metric counts the dead chain", lambda: c.scraped("artillery_chains_unavailable") == 1)
 
