@@ -51,11 +51,11 @@ const char* describe_data_model(errc code) noexcept {
 
 const char* describe(errc code) noexcept {
   switch (code) {
-    case errc::invalid_configuration: return "a configuration value is out of its range";
+    case errc::invalid_configuration: return "a setting is invalid; the log gives the reason";
     case errc::invalid_argument: return "an argument is out of its range";
     case errc::too_large: return "the data is larger than its limit";
     case errc::would_overflow: return "a bounded queue is full: let earlier calls complete, and try again";
-    case errc::timed_out: return "the deadline passed before an answer came";
+    case errc::timed_out: return "timed out: no answer came before the deadline";
     case errc::not_running: return "not running: it has stopped, or has not started yet. Its status or log says why";
     case errc::already_running: return "the operation is under way already";
     case errc::invariant_broken:
@@ -76,7 +76,7 @@ const char* describe(errc code) noexcept {
     case errc::not_tail: return "this replica is not the tail of the chain";
     case errc::busy: return "too many requests are in progress; nothing changed, try again later";
     case errc::outcome_unknown:
-      return "no confirmation came, as when a peer fails: the write or message may or may not have taken effect";
+      return "outcome unknown: no confirmation came, so the write or message may or may not have taken effect";
     case errc::unknown_session: return "the session has ended or is not known here";
     case errc::token_void:
       return "the session token covers a write that was lost with its head; read without the token and start a new one";

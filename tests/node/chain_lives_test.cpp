@@ -208,5 +208,5 @@ TEST_CASE("voters without a directory are named before they stop, and their vote
   const chain_lives now = seen({host(1, 1000), host(2, 2000), without_directory(3, member_state::left), host(4, 4000)});
   CHECK_THAT(why_not_to_stop(after, 3, now), Catch::Contains("c (") && Catch::Contains("its vote is lost") &&
                                                  Catch::Contains("--dir") &&
-                                                 !Catch::Contains("start again with the same directory"));
+                                                 !Catch::Contains("restart with the same data directory"));
 }

@@ -219,7 +219,7 @@ TEST_CASE("a certificate file that cannot be used is named with the cause and th
     } catch (const key_error& refused) {
       text = refused.what();
     }
-    CHECK_THAT(text, !Contains("out of its range"));
+    CHECK_THAT(text, !Contains("a setting is invalid"));
     return text;
   };
   const auto with = [&](std::string certificate_files::* which, const std::string& path) {

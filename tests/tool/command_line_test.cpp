@@ -323,6 +323,7 @@ TEST_CASE("an unknown command or option gets the nearest name as a suggestion", 
       {{"stauts"}, "there is no command 'stauts'", "did you mean 'status'?"},
       {{"delte", "k"}, "there is no command 'delte'", "did you mean 'delete'?"},
       {{"chain", "stats"}, "there is no command 'chain stats'", "did you mean 'chain status'?"},
+      {{"replace", "a", "b"}, "there is no command 'replace'", "did you mean 'chain replace'?"},
       {{"put", "k", "v", "--tll", "5s"}, "there is no option '--tll'", "did you mean '--ttl'?"},
       {{"put", "--tll", "5s"}, "there is no option '--tll'", "did you mean '--ttl'?"},
       {{"agent", "--shrads=3"}, "there is no option '--shrads'", "did you mean '--shards'?"},
@@ -331,6 +332,15 @@ TEST_CASE("an unknown command or option gets the nearest name as a suggestion", 
       {{"--name", "b", "status"}, "'--name'", "write options after it"},
       {{"add", "k", "-5", "surplus"}, "surplus", "artillery add --help"},
   });
+}
+
+TEST_CASE("help before a command shows its help", "[tool][command line]") {
+  try {
+    (void)tool::parse_command_line({"help", "chain", "replace"});
+    FAIL("no help was shown");
+  } catch (const tool::help_requested& help) {
+    CHECK_THAT(help.text, Catch::Contains("Usage: artillery chain replace"));
+  }
 }
 
 TEST_CASE("a refused combination names both options and the way out", "[tool][command line]") {
@@ -409,7 +419,7 @@ TEST_CASE("an empty value is refused, unless it is data", "[tool][command line]"
       {{"get", "k", "--output", ""}, "--output", "empty"},
       {{"backup", "f", "--dir", ""}, "--dir", "empty"},
       {{"restore", "f", "--dir", ""}, "--dir", "empty"},
-      {{"chain", "replace", "a", ""}, "BY", "empty"},
+      {{"chain", "replace", "a", ""}, "NEW", "empty"},
       {{"chain", "restart", "--yes="}, "--yes", ""},
       {{"seek", "db", "--interface", ""}, "--interface", "empty"},
   });

@@ -82,7 +82,7 @@ inline constexpr std::string_view empty_return_notice =
 // --- leaving ---
 
 inline constexpr std::string_view last_copy_leaves_notice =
-    "this node leaves with the only copy of the chain's data: there is no other node to copy it to";
+    "this node leaves as the last running replica, with the only current copy of the chain's data";
 inline constexpr std::string_view last_copy_stays_advice =
     "this node does not leave: it has the only complete copy of the chain's data, and no other node got one in time. "
     "Leave later, or by force, which loses the data";

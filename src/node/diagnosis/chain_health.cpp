@@ -60,7 +60,7 @@ std::string describe_failed_voters(const replication::view& chain, const chain_l
   std::string text;
   if (!away.empty())
     text += "; " + lives.names_of(away) + verb(away, " has", " have") +
-            " left or failed: start again with the same directory";
+            " left or failed: restart with the same data directory";
   if (!lost.empty())
     text += "; " + lives.names_of(lost) +
             verb(lost, " has stopped without a directory, so its vote is",
@@ -151,7 +151,7 @@ std::optional<finding> find_private_chain(const chain_lives& lives) {
   const std::string names = lives.names_of(hosts) + (more == 0 ? "" : ", and " + std::to_string(more) + " more");
   if (all_wait) {
     return make_finding(finding_code::private_chain, lives.own(),
-                        "this node has a private chain, which " + names + " cannot join yet",
+                        "this node is a single-node cluster, which " + names + " cannot join yet",
                         "To replicate it, run `artillery resize N` here (in a program: node::async_resize)");
   }
   return make_finding(

@@ -179,8 +179,9 @@ void chain_contact::begin_serving(node_step& step) {
                                      (chain.leases == replication::lease_mode::none ? "without" : "with") +
                                      " leases, and stays so: the setting `leases` of this node has no effect");
   step.out.events.emplace_back(chain_formed{chain, role});
-  step.log(log_level::info,
-           role == replication::role::none ? "found the chain; this node is a client of it" : "the chain is in force");
+  step.log(log_level::info, role == replication::role::none
+                                ? "this node has reached the chain, and serves requests through its replicas"
+                                : "the chain is in force");
 }
 
 }  // namespace artillery::detail

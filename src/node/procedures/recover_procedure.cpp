@@ -105,8 +105,9 @@ std::string describe_step(recovery_kind kind, const node_step& step, const recov
       " Acknowledged writes that only absent nodes have are lost to the chain, so start all nodes that you can first. "
       "The other nodes join automatically, and set such writes aside.";
   if (kind == recovery_kind::restart) return "No replica is left, so the chain continues with this node's copy." + loss;
-  return "No majority of the voters answers, so a new chain begins with this node's copy." + loss +
-         " Nodes behind a network partition serve the old chain until they reach this one.";
+  return "No majority of the voters answers, so a new chain begins with this node's copy. If this node was a replica "
+         "in the last view that the voters chose, no acknowledged write is lost." +
+         loss + " Nodes behind a network partition serve the old chain until they reach this one.";
 }
 
 call_result result_of_recovery(std::error_code error, recovery_report report) {

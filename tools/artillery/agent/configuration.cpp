@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "agent/data_layout.hpp"
+#include "config/agent_file.hpp"
 #include "config/memory_plan.hpp"
 #include "config/settings.hpp"
 #include "control/socket_path.hpp"
@@ -170,7 +171,8 @@ void check_file(const agent_options& options, std::shared_ptr<artillery::cluster
     static_cast<void>(configuration_of(options, nullptr, std::move(keys), 0));
   } catch (const wrong_option& failed) {
     for (const std::string& each : failed.options()) {
-      if (options.config.lines.contains(each.substr(2))) check_option(options, each.substr(2), [] { throw; });
+      const std::string name = config::setting_of(each);
+      if (options.config.lines.contains(name)) check_option(options, name, [] { throw; });
     }
     throw;
   }

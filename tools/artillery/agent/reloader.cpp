@@ -102,9 +102,11 @@ nlohmann::json reloader::apply(const agent_options& fresh) {
 
   const std::string file = std::filesystem::absolute(fresh.config.path).string();
   const setting_names overridden{fresh.config.overridden.begin(), fresh.config.overridden.end()};
-  const std::string explanation = "read " + file + (applied.empty() && needs_restart.empty() ? ". No changes" : "") +
-                                  listed("Applied", applied) + listed("Needs a restart", needs_restart) +
-                                  listed("Overridden by the command line", overridden);
+  const std::string explanation =
+      "read " + file + (applied.empty() && needs_restart.empty() ? ". No changes" : "") + listed("Applied", applied) +
+      listed("Needs a restart", needs_restart) +
+      (has_all(needs_restart, {"seed"}) ? " (the agent keeps removed seeds until then)" : "") +
+      listed("Overridden by the command line", overridden);
   return {{"ok", true},
           {"file", file},
           {"applied", applied},

@@ -87,6 +87,10 @@ command parse_command_line(std::vector<std::string> words) {
   std::optional<command> chosen;
   const auto app = make_command_line(chosen);
   keep_words_verbatim(*app);
+  if (!words.empty() && words.front() == "help") {
+    words.erase(words.begin());
+    words.emplace_back("--help");
+  }
   if (!words.empty() && words.front() == "bench") translate_ycsb_options(*app->get_subcommand("bench"), words);
   try {
     parse_marked(*app, words);

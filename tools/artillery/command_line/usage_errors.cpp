@@ -26,13 +26,16 @@ bool looks_like_option(const std::string& word) {
 std::string explain_missing_command(const CLI::App& at, const std::string& path, const std::string& word) {
   std::vector<std::string> names;
   std::string listed;
+  std::string nested;  // a command of that name one level further down, such as `chain replace`
   for (const CLI::App* one : at.get_subcommands([](const CLI::App*) { return true; })) {
     names.push_back(one->get_name());
     names.insert(names.end(), one->get_aliases().begin(), one->get_aliases().end());
     listed += ' ' + one->get_name();
+    const auto inner = one->get_subcommands([&word](const CLI::App* each) { return each->get_name() == word; });
+    if (nested.empty() && !inner.empty()) nested = one->get_name() + ' ' + word;
   }
   if (word.empty()) return "a command is missing; the commands are:" + listed;
-  const std::string meant = similar_name(word, names);
+  const std::string meant = nested.empty() ? similar_name(word, names) : nested;
   return "there is no command '" + path + shown_word(word) + "'; " +
          (meant.empty() ? "the commands are:" + listed : "did you mean '" + path + meant + "'?");
 }

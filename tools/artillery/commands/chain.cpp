@@ -459,9 +459,11 @@ void add_chain_command(CLI::App& app, std::optional<command>& chosen) {
     auto options = std::make_shared<chain_options>();
     options->what = one.what;
     CLI::App* each = chain->add_subcommand(one.name, one.description);
-    if (one.has_node) each->add_option("NODE", options->node, "The node")->type_name("NAME|ID")->required();
-    if (one.what == chain_options::kind::replace)
-      each->add_option("BY", options->by, "The node that takes its place; the same, if it lost its directory")
+    const bool replaces = one.what == chain_options::kind::replace;
+    if (one.has_node)
+      each->add_option(replaces ? "OLD" : "NODE", options->node, "The node")->type_name("NAME|ID")->required();
+    if (replaces)
+      each->add_option("NEW", options->by, "The node that takes its place; the same, if it lost its directory")
           ->type_name("NAME|ID")
           ->required();
     if (one.what == chain_options::kind::repair) add_force_options(*each, *options);

@@ -178,7 +178,7 @@ std::shared_ptr<key_options> add_one(CLI::App& keys, const key_command& one, std
 
 void add_key_command(CLI::App& app, std::optional<command>& chosen) {
   CLI::App* keys =
-      app.add_subcommand("key", "Make, replace and list cluster keys, which encrypt and authenticate all traffic");
+      app.add_subcommand("key", "Generate, replace and list cluster keys, which encrypt and authenticate all traffic");
   keys->footer(key_footer);
   keys->require_subcommand(1);
   CLI::App* made = nullptr;

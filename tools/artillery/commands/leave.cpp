@@ -44,7 +44,7 @@ exit_code run_leave(const leave_options& options) {
 
 void add_leave_command(CLI::App& app, std::optional<command>& chosen) {
   auto options = std::make_shared<leave_options>();
-  CLI::App* leave = app.add_subcommand("leave", "Make the agent leave its cluster and end");
+  CLI::App* leave = app.add_subcommand("leave", "Make the agent leave its cluster and exit");
   leave->footer(
       R"(The other members report that the agent left, not that it failed. If the agent has the last complete copy of the
 chain's data, it first waits until another agent has one; `artillery status` shows the progress. The command waits

@@ -39,7 +39,9 @@ exit_code run_recover(const recover_command_options& options) {
   const std::string plan =
       output::field_text(report, "copies") + '\n' + output::field_text(report, "explanation") + '\n';
   output::print(options.common.format, report,
-                plan + (options.confirmed ? "Done. `artillery chain wait` ends when all copies are in place.\n" : ""));
+                plan + (options.confirmed ? "Done. Start new nodes for those that are lost. `artillery chain wait` "
+                                            "returns when all copies are in place.\n"
+                                          : ""));
   if (options.confirmed) return exit_code::done;
   output::print_to_error("\nNothing was done. Add --yes to do it.\n");
   return exit_code::not_confirmed;
@@ -49,7 +51,8 @@ exit_code run_recover(const recover_command_options& options) {
 
 void add_recover_command(CLI::App& app, std::optional<command>& chosen) {
   auto options = std::make_shared<recover_command_options>();
-  CLI::App* recover = app.add_subcommand("recover", "End an outage that the cluster cannot repair automatically");
+  CLI::App* recover = app.add_subcommand(
+      "recover", "Recover from the loss of a majority of the voters, all replicas, or the placement table");
   recover->footer(
       R"(Use it when a chain has lost all its replicas, the majority of the voters is gone for good, or the placement
 table is lost. Start all agents that you can first. The command compares their copies, and refuses at an agent with a

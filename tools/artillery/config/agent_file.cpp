@@ -187,14 +187,17 @@ agent_options read_agent_options(const std::string& path, const std::vector<std:
   return options;
 }
 
+std::string setting_of(const std::string& option) {
+  const agent_definitions known{true};
+  const CLI::Option* found = known.agent->get_option_no_throw(option);
+  return found == nullptr ? "" : setting_name(*found);
+}
+
 failure located(const config_source& source, const failure& failed) {
   const std::string text = failed.what();
-  const agent_definitions known{true};
   for (std::size_t at = text.find("--"); at != std::string::npos; at = text.find("--", at + 2)) {
     const std::size_t end = std::min(text.find_first_not_of("abcdefghijklmnopqrstuvwxyz-", at), text.size());
-    const CLI::Option* option = known.agent->get_option_no_throw(text.substr(at, end - at));
-    if (option == nullptr) continue;
-    const auto line = source.lines.find(setting_name(*option));
+    const auto line = source.lines.find(setting_of(text.substr(at, end - at)));
     if (line != source.lines.end()) return {failed.code(), mistake(source.path, line->second, text).what()};
   }
   return failed;

@@ -12,6 +12,10 @@ namespace tool::config {
 /// win over the file, and the file over the environment. Throws `failure`, whose text begins with file and line.
 [[nodiscard]] agent_options read_agent_options(const std::string& path, const std::vector<std::string>& words);
 
+/// Returns the name under which `config_source` has an option, such as `chains` for `--shards`. Empty if the agent has
+/// no such option.
+[[nodiscard]] std::string setting_of(const std::string& option);
+
 /// Adds file and line to a failure if its text names an option, such as `--bind`, that is set in the file.
 [[nodiscard]] failure located(const config_source& source, const failure& failed);
 

@@ -2,6 +2,7 @@
 
 #include <chrono>
 
+#include "artillery/error.hpp"
 #include "byte_json.hpp"
 #include "output/table.hpp"
 
@@ -32,7 +33,8 @@ void require_ok(const nlohmann::json& reply) {
                          error->at("code").is_string() && error->contains("message") &&
                          error->at("message").is_string();
   if (!is_report) throw failure{exit_code::failed, "invalid reply from the agent: " + to_line(reply)};
-  const auto text = error->at("message").get<std::string>();
+  auto text = error->at("message").get<std::string>();
+  if (text == make_error_code(artillery::errc::timed_out).message()) text += ". `artillery status` may show the cause";
   if (text.starts_with("'op' must be one of")) throw older_agent{};
   // A line end may come from the name of a member, unless the agent says that it has made the lines.
   throw refusal{exit_for(error->at("code").get<std::string>()),

@@ -27,7 +27,7 @@ std::string figures_text(const nlohmann::json& figures) {
   text += (text.empty() ? "(" : " (") + field_text(figures, "id").substr(0, 8) + "), " +
           (role == "none" ? "no replica" : role) + (figures.value("slow", false) ? ", slow: " : ": ");
   text += figures.contains("lag") ? "lag " + field_text(figures, "lag") + (number("lag") == 1 ? " record" : " records")
-                                  : "no figures (no answer in time, or an older release)";
+                                  : "no metrics (no answer in time, or an older release)";
   if (number("delay_us") != 0) text += ", " + time_of("delay_us") + " behind";
   if (number("sync_us") != 0) text += ", sync " + time_of("sync_us");
   if (number("disk_bytes") != 0) text += ", " + to_size_text(number("disk_bytes")) + " on disk";

@@ -31,9 +31,9 @@ checked_machine::checked_machine(const machine_opener& opener, std::size_t numbe
     : opener_{opener}, number_{number}, reference_{&reference} {
   open();
   if (machine_->last_applied() != 0)
-    throw machine_fault{
-        "last_applied is not 0 at first",
-        "The opener must give each number its own, empty data; open_existing must give data without an index"};
+    throw machine_fault{"last_applied is not 0 at first",
+                        "Give each number its own, empty data, and use new directories for each run. If you have "
+                        "open_existing, it must give data without an index"};
   compare();
   advance(index);
 }
