@@ -51,7 +51,7 @@ const char* describe_data_model(errc code) noexcept {
 
 const char* describe(errc code) noexcept {
   switch (code) {
-    case errc::invalid_configuration: return "a setting is invalid; the log gives the reason";
+    case errc::invalid_configuration: return "a setting is invalid; the log may give the reason";
     case errc::invalid_argument: return "an argument is out of its range";
     case errc::too_large: return "the data is larger than its limit";
     case errc::would_overflow: return "a bounded queue is full: let earlier calls complete, and try again";

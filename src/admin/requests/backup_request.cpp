@@ -74,7 +74,8 @@ void handle_backup(served_node& node, const control::message& request, artillery
     if (known.chains.empty()) return node.async_back_up(std::move(to), std::move(cancellable));
     if (chain || known.chains.size() == 1)
       return artillery::chains::async_back_up(node, chain.value_or(0), std::move(to), std::move(cancellable));
-    if (!flag_field(request.head, "lists_chains")) throw bad_field{"this agent is sharded: name one with 'chain'"};
+    if (!flag_field(request.head, "lists_chains"))
+      throw bad_field{"this cluster is sharded: name a shard with 'chain'"};
     done(list_chains(known, node.status().id), std::nullopt);
   } catch (const bad_field& wrong) {
     done(control::error_reply(control::bad_request, wrong.what()), std::nullopt);
