@@ -28,7 +28,7 @@ TEST_CASE("all nodes restart with their data, but not with another number of cha
     all.log.clear();
     CHECK(end_of(all, all.start("a")) == errc::invalid_configuration);
     INFO(all.log);
-    CHECK(all.log.find("2 shards") != std::string::npos);
+    CHECK(all.log.find(count == 1 ? "a sharded cluster" : "a cluster with 2 shards") != std::string::npos);
     all.kill("a");
   }
 

@@ -126,7 +126,7 @@ TEST_CASE("a new chain is not suggested while the missing voters may only lack a
                                {{host(2, 7946), old_key}});
     CHECK_THAT(explain_lost_majority(chain, lives, true),
                Contains("the node at 10.0.0.2 uses the key 11, which this node does not have") &&
-                   Contains("c (00000000) has left or failed: start again") && !Contains("--force"));
+                   Contains("c (00000000) has left or failed: restart") && !Contains("--force"));
   }
   SECTION("nothing is known of their keys") {
     const auto lives = seen_by(1, {keyed(1, {new_key}), keyed(2, {new_key}, failed), keyed(3, {new_key}, failed)});

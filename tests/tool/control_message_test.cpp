@@ -99,7 +99,8 @@ TEST_CASE("library errors map to the matching exit codes of the command", "[tool
     try {
       tool::control::require_ok(tool::control::error_reply(make_error_code(error)));
     } catch (const tool::failure& failed) {
-      CHECK(failed.what() == make_error_code(error).message());
+      const std::string hint = error == artillery::errc::timed_out ? ". `artillery status` may show the cause" : "";
+      CHECK(failed.what() == make_error_code(error).message() + hint);
       return failed.code();
     }
     return tool::exit_code::done;
