@@ -10,7 +10,7 @@ command_demo() {
   fi
   run_cmake quick "${options[@]}"
   has_target quick artillery_demo || fail "there is no demo without the artillery command; a line above says what it lacks"
-  [[ -x build/quick/tools/demo/artillery_demo ]] || say "dev: building the demo; on two cores, that takes two to four minutes"
+  [[ -x build/quick/tools/demo/artillery_demo ]] || say "dev: building the demo; on two cores, that takes three to four minutes, and twice that on a slow host"
   build quick artillery_demo
   exec build/quick/tools/demo/artillery_demo "$@"
 }
