@@ -42,10 +42,10 @@ command_test() {
     if [[ "$tier" == long || "$tier" == all ]]; then need_for_tier long; fi
   fi
   [[ -z "$excluded" ]] || arguments+=(-LE "${excluded:1}")
-  [[ "$preset" != quick || -d build/quick/tests ]] ||
-    say "dev: building and running the tests; on two cores, that takes seven to nine minutes after the demo, and twice that on a slow host"
   configure "$preset"
   has_target "$preset" artillery_fast_tests || fail "there are no tests without Catch2; a line above says what is wrong with it"
+  [[ "$preset" != quick || -x build/quick/tests/base/base_tests ]] ||
+    say "dev: building and running the tests; on two cores, that takes seven to nine minutes after the demo, and twice that on a slow host"
   build "$preset" "${targets[@]}"
   run_tests "$preset" "${arguments[@]}"
 }
