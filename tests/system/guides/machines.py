@@ -9,7 +9,6 @@ import os
 import pathlib
 import select
 import shlex
-import shutil
 import signal
 import subprocess
 import sys
@@ -59,7 +58,6 @@ class Machine:
         self.folder = scratch / f"{name}.{Machine.count}"
         self.home = self.folder / "home"
         self.home.mkdir(parents=True)
-        shutil.copytree(ROOT / "examples", self.home / "examples")
         self.terminal = self.folder / "terminal"
         self.terminal.touch()
         self.shell = None

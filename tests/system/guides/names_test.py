@@ -10,8 +10,7 @@ OTHER_FLAGS = {
     "building": {"--binarysource", "--exclude-libs"},
     "etcd": {"--auto-compaction-retention", "--bump-revision", "--client-cert-auth", "--max-txn-ops"},
     "kubernetes": {"--force-conflicts"},
-    "membership-tuning": {"--plot"},
-    "simulator": {"--faults", "--hashes", "--jobs"},
+    "simulator": {"--hashes", "--jobs"},
 }
 FLAG = r"--[a-z][a-z-]*"
 
