@@ -8,7 +8,9 @@
 #include "base/codec/wire.hpp"
 #include "catch.hpp"
 #include "replication/client/client_core.hpp"
+#include "replication/views/epoch_layout.hpp"
 #include "replication/wire/message.hpp"
+#include "replication/wire/put_series.hpp"
 
 using namespace artillery;
 using namespace artillery::replication;
@@ -19,7 +21,8 @@ namespace {
 /// A client's core, and replicas whose answers the test chooses.
 class asked_client final : public client_effects {
 public:
-  explicit asked_client(const client_config& with = config()) : core_{with, detail::random{1}} {
+  explicit asked_client(const client_config& with = config(), std::uint8_t speaks = stream_version)
+      : core_{with, detail::random{1}}, speaks_{speaks} {
     core_.start(now, *this);
     for (std::uint64_t node = 1; node <= 2; ++node) open(node);
     tell_view(1, chain(1, {1, 2}));
@@ -72,6 +75,15 @@ public:
     encode(scratch_, core_.view().epoch, read_reply{request, reply_status::ok, {}, 0});
     receive(by);
   }
+  void answer_read_in(std::uint64_t epoch, request_id request) {
+    encode(scratch_, epoch, read_reply{request, reply_status::ok, {}, 0});
+    receive(1);
+  }
+  void refuse_write(request_id request, reply_status status) {
+    encode(scratch_, core_.view().epoch, write_reply{request, status, {}});
+    receive(1);
+  }
+  [[nodiscard]] client_core& core() noexcept { return core_; }
   void tell_settings(std::uint64_t by, const peer_settings& told) {
     encode(scratch_, core_.view().epoch, told);
     receive(by);
@@ -120,7 +132,9 @@ public:
   }
   void close(std::uint64_t /*number*/) override {}
   void persist(operation /*op*/, std::span<const bytes> /*slices*/) override {}
-  void answer(request_id /*request*/, std::error_code /*error*/, const read_result& /*result*/) override {}
+  void answer(request_id /*request*/, std::error_code /*error*/, const read_result& /*result*/) override {
+    ++reads_ended;
+  }
   void answer(request_id request, std::error_code error, const write_result& /*result*/) override {
     written.emplace_back(request, error);
   }
@@ -129,6 +143,7 @@ public:
   time_point now{1h};
   std::vector<std::pair<request_id, std::error_code>> written;
   std::vector<settings_difference> differences;
+  std::size_t reads_ended = 0;
 
 private:
   static bytes joined(bytes_view header, std::span<const bytes> body) {
@@ -149,7 +164,7 @@ private:
   }
   void open(std::uint64_t node) {
     core_.link(stream_to(node), link_state::up, now, *this);
-    encode(scratch_, detail::cluster_tag("artillery"), welcome{reply_status::ok, 1, 1, name(node), {}, 0});
+    encode(scratch_, detail::cluster_tag("artillery"), welcome{reply_status::ok, 1, 1, name(node), {}, 0, speaks_});
     receive(node);
   }
   void receive(std::uint64_t from) {
@@ -157,6 +172,7 @@ private:
   }
 
   client_core core_;
+  std::uint8_t speaks_;
   frame scratch_;
   std::vector<std::pair<std::uint64_t, std::uint64_t>> streams_;  // number, node
   std::vector<std::pair<std::uint64_t, bytes>> sent_;             // node, frame
@@ -225,6 +241,35 @@ TEST_CASE("a client limits its writes in flight to the results_per_session_max o
   client.open_session(1);
   for (request_id request = 2; request <= 5; ++request) client.write(request);
   CHECK(client.writes_to(1, write_request::kind::put).size() == 2);
+}
+
+TEST_CASE("a series has one put until the client knows how many results the head keeps", "[replication][client]") {
+  asked_client client;
+  const bool knows = GENERATE(false, true);
+  if (knows) client.tell_settings(1, {.results_per_session_max = 8});
+  const bytes series = encode_series(std::vector<key_value>(3, {"k", "v"}));
+  client.core().execute(1, series, acknowledgement::all, std::nullopt, client.now, client);
+  client.open_session(1);
+  CHECK(puts_of_series(client.writes_to(1, write_request::kind::plan).at(0).value) == (knows ? 3U : 1U));
+}
+
+TEST_CASE("a write that a head of release 0.1 refuses as not serving has an unknown outcome", "[replication][client]") {
+  const bool is_older = GENERATE(false, true);  // such a head also refuses the writes that it has passed on
+  asked_client client{asked_client::config(), is_older ? std::uint8_t{1} : stream_version};
+  client.core().write(1, write::put("k", "v"), client.now + duration{1}, client.now, client);
+  client.open_session(1);
+  client.refuse_write(1, reply_status::not_serving);
+  client.pass(1ms);
+  CHECK(client.written.at(0).second == (is_older ? errc::outcome_unknown : errc::timed_out));
+}
+
+TEST_CASE("a client that stays with its chain takes no answer to a read from a forced one", "[replication][client]") {
+  asked_client client;
+  client.core().stay_with_chain(1);
+  client.read(1);
+  const bool is_forced = GENERATE(false, true);
+  client.answer_read_in(is_forced ? 1 + epoch_gap : 2, 1);
+  CHECK(client.reads_ended == (is_forced ? 0U : 1U));
 }
 
 TEST_CASE("a client rejects a value above the value_size_max of the chain without sending it",
@@ -388,6 +433,32 @@ TEST_CASE("without a link to the head, writes go to a relay, and after a refusal
   router.on_refusal(peers.replicas()[1]);
   REQUIRE(router.choose_relay(peers, with, out.now + with.attempt_timeout + with.retry_max));
   CHECK(router.target(peers) == &peers.replicas()[2]);
+}
+
+TEST_CASE("the loss of a relay leaves no timer in the past", "[replication][client]") {
+  asked_client out;
+  peer_table peers = three_open_peers(out);
+  const client_config with = asked_client::config();
+  detail::random jitter{1};
+  peers.replicas()[0].link.lost(out.now, jitter);
+  write_router router;
+  REQUIRE(router.choose_relay(peers, with, out.now + with.attempt_timeout));
+  router.on_lost(peers.replicas()[1].link.number(), out.now + 1min);
+  CHECK(router.next_deadline(peers, with) > out.now + 1min);
+}
+
+TEST_CASE("a lone node whose epoch has gone back has a new chain, even under its former name",
+          "[replication][client]") {
+  const client_config with = asked_client::config();
+  view lone = asked_client::chain(timed_epoch(0, 0, 0) + epoch_gap, {1});
+  lone.leases = lease_mode::endless;
+  peer_table peers{with};
+  (void)peers.adopt(lone, with);
+  const auto is_new = [&](std::uint64_t epoch) {
+    return peers.shows_new_chain({reply_status::ok, 1, epoch, asked_client::name(1), {}}, asked_client::place(1), with);
+  };
+  CHECK_FALSE(is_new(lone.epoch));
+  CHECK(is_new(lone.epoch - epoch_gap));
 }
 
 TEST_CASE("a watch that moves over two dead links in one step leaves no timer in the past", "[replication][client]") {

@@ -245,6 +245,20 @@ TEST_CASE("a restarted replica knows which records are committed, though its eng
   CHECK(chain.replica(1).core().status().commit == commit);
 }
 
+TEST_CASE("a replica whose engine alone has data reports the epoch of that data", "[replication][recovery]") {
+  chain_on_disks chain{2, chain_on_disks::engines::always};
+  chain.write_and_rest({"1"});
+  chain.world.run_for(3s);
+  chain.disk(1).engine()->sync();
+  chain.cut_power();
+  chain.disk(1).cut_short(chain.disk(1).size() - 1);
+  chain.on_question = [](std::size_t, const auto&) { return chain_on_disks::delay{}; };
+  chain.restart(1);
+  chain.world.run_for(1ms);
+  REQUIRE(chain.replica(1).core().status().last == 0);
+  CHECK(chain.replica(1).core().status().stored_epoch == chain.newest().epoch);  // so its node bootstraps no chain
+}
+
 TEST_CASE("a copy that is merely old is replaced without an alarm", "[replication][recovery]") {
   const bool is_forced = GENERATE(false, true);
   const auto keeps_no_records = [](std::size_t, auto& config, auto&) { config.backlog_bytes_max = 4096; };

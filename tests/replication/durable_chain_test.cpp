@@ -91,6 +91,33 @@ TEST_CASE("the first writes wait for the disks, even if a founder fails before t
   CHECK(chain.written(first));
 }
 
+TEST_CASE("one of many chains waits for its disks from the view that drops a founder", "[replication][durable]") {
+  healing_chain_setup setup = with_disks(3);
+  setup.runs_for = 0ms;
+  setup.adapt = [](std::size_t, auto& config, auto&) { config.is_one_of_many = true; };
+  simulated_healing_chain chain{setup};
+  chain.crash(2);
+  REQUIRE(chain.world.run_until([&] { return chain.order().size() == 2; }, 5s));
+  CHECK(chain.newest().storage == artillery::replication::storage_mode::disk);
+}
+
+TEST_CASE("an operator can restart a lost chain at a learner that has restarted", "[replication][durable]") {
+  simulated_healing_chain chain{with_disks(2)};
+  chain.put("k", "1");
+  chain.crash(1);
+  REQUIRE(chain.becomes({0}));
+  chain.restart(1);
+  REQUIRE(chain.world.run_until(
+      [&] { return chain.replica(1).core().status().role == artillery::replication::role::learner; }, 5s));
+  chain.crash(0);
+  chain.world.run_for(50ms);
+  chain.restart_under_its_name(1);
+  chain.world.run_for(1s);
+  REQUIRE(chain.replica(1).core().status().is_passive);
+  CHECK_FALSE(chain.change(1, artillery::replication::view_change::restart(), 10s));
+  CHECK(chain.read("k", 1) == "1");
+}
+
 TEST_CASE("a head without a disk takes no first write until it knows whether the others have one",
           "[replication][durable]") {
   healing_chain_setup setup = with_disks(4);

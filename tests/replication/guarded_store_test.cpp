@@ -7,12 +7,15 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "base/codec/wire.hpp"
 #include "base/random.hpp"
 #include "catch.hpp"
 #include "replication/failing_store.hpp"
 #include "replication/users_store_chain.hpp"
+#include "replication/wire/message.hpp"
 
 using namespace artillery;
 using namespace std::chrono_literals;
@@ -72,6 +75,20 @@ TEST_CASE("a new write that the store rejects fails and changes nothing", "[repl
   CHECK(chain.read("k", 0) == "old");
 }
 
+TEST_CASE("a write that the store rejects leaves the history of the watches as it is", "[replication][stores]") {
+  users_store_chain chain{1};
+  REQUIRE_FALSE(chain.put("k", "old"));
+  const std::size_t history = chain.core(0).status().history_bytes;
+  REQUIRE(history != 0);
+  // The fetch of the former version fails, too. Only the one after the write works, and shows that it is missing.
+  chain.store(0).on_call = [has_written = false](std::string_view function) mutable {
+    return std::exchange(has_written, function.starts_with("apply")) ? fault::none : fault::before;
+  };
+  CHECK(chain.put("k", "new", 500ms));
+  chain.store(0).on_call = {};
+  CHECK(chain.core(0).status().history_bytes == history);
+}
+
 TEST_CASE("a logged write that the store rejects is read from memory until the store accepts it",
           "[replication][stores]") {
   guarded here;
@@ -129,6 +146,30 @@ TEST_CASE("a replica with too much data pending for its store rejects writes unt
   here.settle(1s);
   here.guard.apply("b", version_of(2, "b"));
   CHECK(text_of(here.guard.fetch("b")) == "b");
+}
+
+TEST_CASE("records that wait for the store stay when a client sends a frame with records", "[replication][stores]") {
+  users_store_chain chain{2, 0, 1000};
+  REQUIRE_FALSE(chain.put("k", "old"));
+  chain.store(1).on_call = always(fault::before, "apply");
+  REQUIRE_FALSE(chain.put("a", std::string(900, 'v')));
+  chain.world.run_for(replication::store_retry_pause - 50ms);  // so the store works before the chain drops the replica
+  const auto waiting = chain.begin_put("b", "v");
+  chain.world.run_for(10ms);
+  REQUIRE(chain.core(1).log().last_seq() < chain.core(0).log().last_seq());
+
+  chain.world.call(1, [epoch = chain.core(1).in_force().epoch](auto& replica, time_point now, auto& out) {
+    const connection stream = connection::stream(1000);
+    replication::frame sent;
+    replica.link(stream, link_state::up, now, out);
+    encode(sent, detail::cluster_tag("artillery"), replication::hello{.chain = 1, .from = {}});
+    replica.receive(stream, bytes::copy(sent.header), now, out);
+    encode_padded(sent, replication::frame_kind::append, epoch, 0);
+    replica.receive(stream, bytes::copy(sent.header), now, out);
+  });
+  chain.store(1).on_call = {};
+  CHECK(chain.world.run_until([&] { return chain.core(1).log().last() == chain.core(0).log().last(); }, 150ms));
+  CHECK_FALSE(chain.outcome_of(waiting));
 }
 
 TEST_CASE("a replica whose store keeps failing is dropped, and rejoins when the store works again",

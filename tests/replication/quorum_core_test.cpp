@@ -155,6 +155,16 @@ TEST_CASE("questions to the former voters fail when a spare turns to others", "[
   all.step(3, all.known);
 }
 
+TEST_CASE("a founder whose vote was used before it knew the voters learns them from the chain",
+          "[replication][register]") {
+  small_quorum all;
+  all.start(1);
+  const view known = all.step(0, all.found(0, noon).first);
+  REQUIRE(all.core(1).voters().empty());
+  all.core(1).follow_voters(small_quorum::addresses({0, 1, 2}), all.now, all.at(1));
+  all.step(1, known);
+}
+
 TEST_CASE("a voter is replaced by a spare that answers, one change at a time", "[replication][register]") {
   served_quorum all;
   const auto change = voter_change::replace(small_quorum::node(2), small_quorum::addresses({3}).front());
@@ -256,6 +266,45 @@ TEST_CASE("a voter with a vote of the lost chain does not take a forced chain wi
   all.core(0).ask({}, authority_read{5}, all.now, all.at(0));
   all.pass(std::chrono::seconds{4});
   CHECK(all.core(0).status().genesis == 0);
+}
+
+TEST_CASE("a node with a vote of the lost chain does not follow the later voters of a forced one",
+          "[replication][register][force]") {
+  small_quorum all{4};
+  all.start(0);  // it knows no voters
+  const view first = all.found(2, noon).first;
+  all.stop(1);
+  auto away = std::exchange(all.at(0).core, std::nullopt);
+  all.core(2).force(9, first, small_quorum::replica(2).id, small_quorum::place(2), noon, all.now, all.at(2));
+  all.at(2).disk = all.wait<vote_exchange>(2).next;
+  all.core(2).exchanged({}, "", all.now, all.at(2));
+  const std::vector<member> alone = all.wait<force_ended>(2).begun.first.voters;
+  const member next{{small_quorum::node(3), 0}, small_quorum::place(3)};
+  all.core(2).change_voter(1, voter_hand_over{alone, {next}}, all.now, all.at(2));
+  REQUIRE_FALSE(all.wait<voter_change_ended>(2).error);
+
+  SECTION("it has restarted with a vote that holds only the first view") {
+    all.start(0);
+    all.core(0).follow_voters(small_quorum::addresses({3}), all.now, all.at(0));
+  }
+  SECTION("its vote was first used after its start") {
+    all.at(0).core = std::move(away);
+    all.core(0).use_voters(small_quorum::addresses({3}), all.now, all.at(0));
+  }
+  all.core(0).ask({}, authority_read{5}, all.now, all.at(0));
+  all.pass(std::chrono::seconds{4});
+  CHECK_FALSE(all.take<authority_answer>(0));
+  CHECK(all.core(0).status().genesis == 0);
+}
+
+TEST_CASE("a spare forgets the lost chain even if the forced one has the voters that it began with",
+          "[replication][register][force]") {
+  served_quorum all;
+  all.core(3).use_voters(small_quorum::addresses({0, 1, 2}), all.now, all.at(3));
+  all.step(3, all.known);
+  REQUIRE(all.core(3).status().genesis != 0);
+  all.core(3).change_voters(small_quorum::addresses({0, 1, 2}), all.now, all.at(3));
+  CHECK(all.core(3).status().genesis == 0);
 }
 
 TEST_CASE("a force waits for a vote that is being written, unless the disk hangs", "[replication][register][force]") {

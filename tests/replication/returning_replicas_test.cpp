@@ -309,3 +309,20 @@ TEST_CASE("a replica that reaches neither the voters nor the chain refuses stron
   CHECK(chain.read_here_after({}, "k", replication::strong, 1).error == errc::not_serving);
   CHECK(chain.world.now() - sure < 10ms);
 }
+
+TEST_CASE("without leases, a replica that was dropped unawares completes no backup",
+          "[replication][views][returning]") {
+  simulated_healing_chain chain{{.leases = replication::lease_mode::none}};
+  chain.put("k", "1");
+  chain.world.run_for(50ms);
+  chain.on_question = [](std::size_t node, const auto&) {
+    return node == 2 ? simulated_healing_chain::delay{} : duration{};
+  };
+  chain.world.isolate(chain.host(2));
+  REQUIRE(chain.becomes({0, 1}));
+  chain.put("k", "2");
+  std::vector<std::size_t> completed;
+  for (const std::size_t node : {1U, 2U}) chain.back_up(node, [&, node](const auto&) { completed.push_back(node); });
+  chain.world.run_for(1s);
+  CHECK(completed == std::vector<std::size_t>{1});
+}

@@ -32,6 +32,8 @@ struct healing_chain_setup {
       {};
   artillery::sim::replica_disk::engines engines = artillery::sim::replica_disk::engines::by_seed;
   std::optional<std::size_t> without_disk = {};  ///< node that does not use its disk
+  artillery::replication::lease_mode leases = artillery::replication::lease_mode::timed;
+  bool fences = true;  ///< see `authority_manners`
 };
 
 /// A chain in virtual time whose view changes, with one client, for scenarios. Crashed replicas stay down until
@@ -55,7 +57,9 @@ public:
       : adapt_{with.adapt},
         unreachable_{with.unreachable},
         without_disk_{with.without_disk},
-        authority_{world, genesis(with), {}, 1, [this](const auto& who, const auto& told) { pass_answer(who, told); }} {
+        authority_{world, genesis(with), {.fences = with.fences}, 1, [this](const auto& who, const auto& told) {
+                     pass_answer(who, told);
+                   }} {
     const std::size_t length = with.length;
     const std::size_t spares = with.spares;
     config_.failed_after = std::chrono::milliseconds{100};
@@ -312,7 +316,7 @@ private:
     artillery::replication::view v;
     v.chain = 1;
     v.epoch = 1;
-    v.leases = artillery::replication::lease_mode::timed;
+    v.leases = with.leases;
     v.lease = with.lease;
     for (std::size_t i = 0; i < with.length; ++i) {
       v.replicas.push_back({{node(i), 1}, at(i)});

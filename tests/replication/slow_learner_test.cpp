@@ -40,3 +40,15 @@ TEST_CASE("a learner that cannot be reached gives way to another node", "[replic
   simulated_healing_chain chain{{.length = 2, .spares = 2, .wanted = 3, .unreachable = 2}};
   CHECK(chain.becomes({0, 1, 3}));
 }
+
+TEST_CASE("a learner gets no backoff for promotions that the authority has not answered", "[replication][views]") {
+  simulated_healing_chain chain{{.length = 1, .spares = 1, .wanted = 2, .runs_for = 0ms, .fences = false}};
+  int promotions = 0;
+  chain.on_question = [&](std::size_t, const auto& asked) {
+    const auto* const cas = std::get_if<artillery::replication::authority_cas>(&asked);
+    const bool is_lost = cas != nullptr && cas->next.replicas.size() == 2 && ++promotions <= 8;
+    return is_lost ? simulated_healing_chain::delay{} : artillery::duration{};
+  };
+  CHECK(chain.world.run_until([&] { return chain.order().size() == 2; }, 5s));
+  CHECK(promotions == 9);
+}

@@ -14,9 +14,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Three voters, whose processes all know the first view.
+/// Three voters, whose processes all know the first view. Process 3 is a spare.
 struct running_quorum : small_quorum {
-  running_quorum() : known{found(0, {}).first} {
+  running_quorum() : small_quorum{4}, known{found(0, {}).first} {
     for (std::size_t i = 0; i < 3; ++i) REQUIRE(read_at_once(i) == known.epoch);
   }
 
@@ -104,6 +104,18 @@ TEST_CASE("a proposal waits for a slow disk that its majority needs", "[replicat
     CHECK_FALSE(voters.take<authority_answer>(0));
     CHECK(std::get<authority_cas_done>(voters.wait<authority_answer>(0)).what == authority_cas_done::outcome::unknown);
   }
+}
+
+TEST_CASE("refused proposers do not interrupt the one that waits for a slow disk", "[replication][register]") {
+  running_quorum voters;
+  voters.core(3).use_voters(small_quorum::addresses({0, 1, 2}), voters.now, voters.at(3));
+  REQUIRE(voters.read_at_once(3) == voters.known.epoch);
+  voters.stop(2);
+  voters.at(1).disk_hangs = true;
+  for (const std::size_t each : {3U, 1U, 0U}) voters.propose(each);
+  voters.write_slowly(2, 1s);  // one ballot
+  CHECK(voters.at(1).writes.empty());
+  for (const std::size_t each : {0U, 1U, 3U}) CHECK(voters.has_chosen(each));
 }
 
 }  // namespace
