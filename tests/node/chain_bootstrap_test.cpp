@@ -333,6 +333,48 @@ TEST_CASE("a client switches to a forced chain once no other node of the lost ch
   CHECK_FALSE(all[3].belongs());
 }
 
+TEST_CASE("a spare does not return from a forced chain to the one that it has left", "[node][bootstrap]") {
+  bootstrapping_nodes all{2};
+  for (std::uint64_t id = 1; id <= 3; ++id) all.start(id);
+  all.meet({0, 1, 2});
+  all[0].replace(77, all.now);
+  all.mark(2, 1, member_state::failed);
+  all.show(2, 0);
+  REQUIRE(all[2].chain() == 77U);
+
+  all.mark(2, 0, member_state::failed);
+  all.show(2, 1);
+  all.pass(settle);
+  CHECK(all[2].chain() == 77U);
+  CHECK_THAT(all[2].remark(), Catch::Contains("has left the chain"));
+}
+
+TEST_CASE("a node with data of a lost chain names the forced one, even if it has reached its own before",
+          "[node][bootstrap]") {
+  bootstrapping_nodes all{2};
+  all.meet({all.start(1), all.start(2)});
+  const auto bound = all.start(3, 2, 0, earlier_chain{all[0].chain().value(), true});
+  all.show(bound, 0);
+  all.mark(bound, 0, member_state::failed);
+  all[1].replace(77, all.now);
+  all.show(bound, 1);
+  all.pass(settle);
+  CHECK(all[bound].conflict().value().nodes == ids({2}));
+}
+
+TEST_CASE("a node that has learned the voters of a lost chain takes part in no bootstrap", "[node][bootstrap]") {
+  bootstrapping_nodes all{2};
+  for (std::uint64_t id = 1; id <= 4; ++id) all.start(id);
+  all.meet({0, 1});
+  all.replicas_answer = false;
+  all.show(2, 0);
+  all[2].knows_voters();
+  all.mark(2, 0, member_state::failed);
+  all.meet({2, 3});
+  CHECK(all[2].waits_for_own_chain());
+  CHECK_FALSE(all[3].chain());
+}
+
 TEST_CASE("a client whose chain failed completely switches to the new chain of the restarted nodes",
           "[node][bootstrap]") {
   bootstrapping_nodes all{2};

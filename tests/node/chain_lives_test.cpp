@@ -153,6 +153,23 @@ TEST_CASE("a lost majority of voters is reported together with the repair comman
   CHECK(explain_lost_majority(chain, seen({host(1, 1000)}), true).empty());
 }
 
+TEST_CASE("voters that run without their votes count as missing, and the advice covers the loss of all copies",
+          "[node][lives]") {
+  const replication::view chain = chain_of({listed(1, 1000), listed(2, 2000), listed(3, 3000)});
+  const chain_lives lives{{host(1, 1000), host(2, 2000), host(3, 3000)}, {id(1), 1000}, {}, {{id(2), 7}, {id(3), 7}}};
+  CHECK_FALSE(has_majority(chain, lives));
+  CHECK_THAT(explain_lost_majority(chain, lives, false),
+             Catch::Contains("has lost its vote") && Catch::Contains("empty directories"));
+}
+
+TEST_CASE("a spare gets a remedy for the loss of the only node of its chain", "[node][lives]") {
+  replication::view shrunk = chain_of({listed(2, 2000)});
+  shrunk.voters = shrunk.replicas;
+  const chain_lives lives = seen({host(1, 1000), host(2, 2000, member_state::failed)});
+  CHECK_THAT(explain_lost_majority(shrunk, lives, true), Catch::Contains("artillery recover"));
+  CHECK_THAT(explain_lost_majority(shrunk, lives, false), Catch::Contains("empty directories"));
+}
+
 TEST_CASE("a missing voter is named with its remedy, even if membership has forgotten it", "[node][lives]") {
   replication::view chain = chain_of({listed(1, 1000), listed(2, 2000), listed(3, 3000)});
   chain.replicas = {listed(1, 1000), listed(2, 2000), listed(4, 4000)};  // another node has replaced the replica only

@@ -108,6 +108,19 @@ TEST_CASE("a resize that waits ends with the fate of its size", "[node][resize]"
   }
 }
 
+TEST_CASE("a resize fails if a spare has replaced a node that it must keep", "[node][resize]") {
+  resizing_head head{3};
+  head.add_member();
+  head.resize(3, {.wait = true, .keep = head.ids({3})});
+  REQUIRE(head.did<action::write_size>());
+  head.resizing.on_reply({*head.did<action::write_size>()->reply});
+  head.facts.replica.size = {1, 3, true};
+  head.view().replicas.back().id = {{0, 4}, 4};
+  head.view().voters = head.view().replicas;
+  head.round();
+  check_resize_ends(head, errc::outcome_unknown, "must stay");
+}
+
 TEST_CASE("a repeated resize keeps the nodes that the first one chose", "[node][resize]") {
   resizing_head head{3, {4, 1, false, resizing_head::ids({2})}};
   head.resize(1);
@@ -241,6 +254,15 @@ TEST_CASE("a chain that begins again gets its size back, but loses no voter by i
   head.keeper = size_keeper{{head.genesis + 1, {4, remembered}}};
   head.round();
   CHECK_FALSE(head.did<action::write_size>());
+}
+
+TEST_CASE("a node that has missed the end of a shrink writes the size back as trimmed", "[node][resize]") {
+  resizing_head head{3};
+  const std::vector<node_id> kept = head.ids({GENERATE(2U, 8U)});  // node 8 has left since
+  head.keeper = size_keeper{{head.genesis, {4, 3, false, kept}}};
+  head.round();
+  REQUIRE(head.did<action::write_size>());
+  CHECK(head.did<action::write_size>()->next.is_trimmed);
 }
 
 TEST_CASE("a damaged file of the size counts as none", "[node][resize]") {

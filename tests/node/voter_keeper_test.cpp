@@ -290,6 +290,15 @@ TEST_CASE("a replacement that would give no vote is refused", "[node][voters]") 
   CHECK(a.out.results.at(0).error == errc::invalid_argument);
 }
 
+TEST_CASE("a drained node can renew its lost vote", "[node][voters]") {
+  voting_node a{"abc", "abc"};
+  a.facts.drained = {id('c')};
+  a.facts.votes.lost = {{id('c'), 1}};
+  a.replace.begin({7, id('c'), id('c'), 1min}, a.facts.now);
+  CHECK(a.after(0s) == "abc");
+  CHECK(a.out.results.empty());
+}
+
 TEST_CASE("a finished replacement can be repeated, also if neither node votes", "[node][voters]") {
   voting_node a{"abd", "abc"};
   a.settings.replace_voters = false;
