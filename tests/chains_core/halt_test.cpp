@@ -203,6 +203,30 @@ TEST_CASE("a replica in memory outlasts a halt, and the rebuilt chain continues 
   CHECK_FALSE(holder.was_closed);
 }
 
+TEST_CASE("a node that a second rebuild has halted does not resume in the table of the first", "[chains][rebuild]") {
+  snapshot_site site;
+  driven_node late{site, 1, 0, false};
+  driven_node holder{site, 0, 0, false};
+  const std::vector<membership::member> all = site.members;
+  std::erase_if(site.members, [&](const auto& each) { return each.id != holder.copy.self.node; });
+  holder.run();
+  site.table = {};
+  holder.run();
+  holder.node.rebuild(1, {.is_confirmed = true});
+  for (int i = 0; i < 2; ++i) holder.run();
+  REQUIRE(site.rows().cluster.is_rebuilt());
+
+  site.members = all;
+  const bool is_halted = GENERATE(false, true);
+  membership::query asked;
+  asked.topic = survey_topic;
+  asked.payload = encode_question({is_halted ? site.rows().cluster.id : 0});
+  output out;
+  late.node.on_event(asked, out);
+  late.run();
+  CHECK(late.node.is_formed() != is_halted);
+}
+
 TEST_CASE("a dropped copy is available for a restart if the chain's replicas do not answer", "[chains][placement]") {
   snapshot_site site;
   site.fleet.add();

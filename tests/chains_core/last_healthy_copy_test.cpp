@@ -1,5 +1,6 @@
 // A node does not give up the only healthy replica of a data chain.
 #include <algorithm>
+#include <chrono>
 
 #include "catch.hpp"
 #include "chains/placement/departure.hpp"
@@ -86,6 +87,26 @@ TEST_CASE("a surplus replica stays while it is the only healthy one, and the oth
   CHECK(withdraws == (unfit != 2));
   const auto relief = placement{shrunk, head.fleet.hosts(), time_point::min(), head.known.now}.next_move();
   CHECK(relief.has_value() == !withdraws);
+}
+
+TEST_CASE("the head of a stopped chain does not withdraw for another head", "[chains][life]") {
+  const bool is_stopped = GENERATE(false, true);
+  head_beside_spare head;
+  head.known.replicas[0].status.stopped = is_stopped;
+  table_rows turned = head.fleet.rows();
+  turned.wanted.at(0).nodes = {head.node(1), head.node(2), head.node(0)};
+  table_copy copy;
+  copy.flush(table_copy::interest::bystander, head.at);
+  REQUIRE(copy.on_read(std::get<action::read_table>(head.out.actions.at(0)).request, head.fleet.table().read({}),
+                       &turned, head.at));
+  replica_host replicas{{0}, detail::random{1}};
+  for (int i = 0; i < 3; ++i, head.known.now += std::chrono::seconds{5}) {
+    step later{head.own, head.known, head.out, head.next_request};
+    replicas.update(copy, head.hosts(false), {}, later);
+  }
+  const bool withdraws = std::ranges::any_of(
+      head.out.actions, [](const any_action& each) { return std::holds_alternative<action::change_view>(each); });
+  CHECK(withdraws != is_stopped);
 }
 
 }  // namespace

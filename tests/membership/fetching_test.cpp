@@ -166,6 +166,18 @@ TEST_CASE("a fetch tries other members when one lacks the event, and reports a g
   CHECK(t.core.held() < 10);
 }
 
+TEST_CASE("a fetch spends no attempt on a member that has left", "[membership][fetch]") {
+  fetcher t;
+  t.hear(1, t.teller);
+  t.receive(t.teller.at, membership::gossip{}, {t.teller.claim(membership::member_state::left)});
+  for (std::size_t i = 1; i < 4; ++i) {
+    t.connect(i - 1);
+    t.answer(i - 1, nullptr);
+    t.pass(200ms * static_cast<int>(i));
+    CHECK(t.out.opened.at(i).second == t.origin.at);
+  }
+}
+
 TEST_CASE("an event that arrives slowly is not fetched again while parts of it arrive", "[membership][fetch]") {
   fetcher t;
   t.hear(1, t.origin);

@@ -403,6 +403,21 @@ TEST_CASE("a member that returns with new tags is sent the length of its absence
   });
 }
 
+TEST_CASE("members that return in the same probe interval are all sent the length of their absence",
+          "[membership][outdated]") {
+  check_rule(mutation::hides_absence, [](node_with_server& node) {
+    for (const peer& each : {node.guest, node.laptop}) node.bury(each);
+    for (peer each : {node.guest, node.laptop}) {
+      ++each.incarnation;
+      node.meet(each);
+    }
+    return std::ranges::any_of(node.out.datagrams, [&](const sent_datagram& each) {
+      const auto& claims = each.message.items.claims;
+      return each.to == node.laptop.at && !claims.empty() && claims.front().age == 601s;
+    });
+  });
+}
+
 TEST_CASE("a node that was offline for long searches in every reconnect interval", "[membership][outdated]") {
   check_rule(mutation::searches_rarely, [](node_with_server& node) {
     node.bury(node.laptop);

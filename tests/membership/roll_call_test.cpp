@@ -67,6 +67,17 @@ TEST_CASE("a member that fails after it has answered a roll call is found by the
   });
 }
 
+TEST_CASE("a roll call is repeated even if its silent members were declared failed meanwhile",
+          "[membership][roll_call]") {
+  check_rule(membership::mutation::single_roll_call, 20, [](table& t) {
+    pass_with_survivors(t, 10, 12s);
+    for (std::uint64_t i = 11; i <= 20; ++i)
+      t.receive(make_peer(1).at, membership::gossip{}, {make_peer(i).claim(membership::member_state::failed)});
+    t.pass(49'500ms);  // the rest of this roll call, and the next one
+    return t.core.present() == 0;
+  });
+}
+
 TEST_CASE("a roll call stops asking helpers that have failed meanwhile", "[membership][roll_call]") {
   check_rule(membership::mutation::asks_failed_helpers, 60, [](table& t) {
     pass_with_survivors(t, 5, 15s);

@@ -14,6 +14,7 @@
 #include "artillery/error.hpp"
 #include "catch.hpp"
 #include "log/log_core.hpp"
+#include "replication/views/epoch_layout.hpp"
 
 namespace artillery::replication::machines {
 namespace {
@@ -24,13 +25,16 @@ struct noted_effects : log_effects {
     last = which;
     appends.push_back(std::move(what));
   }
-  void query(ticket which, const window_query& /*what*/) override { last = which; }
-  void call(ticket /*which*/, const endpoint& /*to*/, bytes /*request*/) override {}
+  void query(ticket which, const window_query& what) override {
+    last = last_query = which;
+    asked_about = what.own;
+  }
+  void call(ticket which, const endpoint& to, bytes /*request*/) override { calls_made.emplace_back(which, to); }
   void run(ticket which, disk_job job) override {
-    last = which;
+    last = last_run = which;
     last_job = std::move(job);
   }
-  void run(machine_job /*job*/) override {}
+  void run(machine_job job) override { is_hashing = job.what == machine_job::kind::digest; }
   void reply(std::uint64_t /*caller*/, bytes answer) override { last_reply = decode_peer_message(answer).value(); }
   void submitted(ticket request, std::error_code error, submit_result result) override {
     errors[request] = error;
@@ -59,12 +63,21 @@ struct noted_effects : log_effects {
   time_point now{};
   ticket last = 0;
   time_point wakes_at = time_point::max();
+  ticket last_query = 0;
+  ticket last_run = 0;
+  position asked_about;
+  bool is_hashing = false;
+  std::vector<std::pair<ticket, endpoint>> calls_made;
   disk_job last_job;
   peer_message last_reply;
   std::vector<log_append> appends;
   std::map<ticket, std::error_code> errors;
   std::string problem;
 };
+
+member log_node(std::uint8_t number) {
+  return {{{0, number}, number}, endpoint::v4(10, 0, 0, number, 7000)};
+}
 
 /// A node whose head checks the order. It has submitted the entries 1 to `count`, which each fill an append.
 struct pipeline_scene : noted_effects {
@@ -324,6 +337,26 @@ TEST_CASE("a donor of release 0.3 is asked for one piece at a time, whose size i
   }
 }
 
+TEST_CASE("a receiver asks for one piece at a time until it knows the snapshot", "[log]") {
+  noted_effects out;
+  out.chain = {log_node(1), 4, {log_node(2)}};
+  const snapshot_info stored{{1, 1, 8}, 1'000'000};
+  const machine_report own{.self = log_node(1)};
+  machine_report other{.self = log_node(2), .checked_in = 4, .state = machine_state::complete, .applied = 8};
+  other.offers = tag_of(stored);
+  peer_reports peers;
+  peers.note(other, own, out.now);
+  other.checked_in = 0;  // so its pieces are refused
+  local_log log;
+  snapshot_download download;
+  for (std::size_t round = 1; round <= 4; ++round, out.now += std::chrono::milliseconds{50}) {
+    download.flush({.lowest = 1}, own, peers, log, out.step());
+    REQUIRE(out.calls_made.size() == round);
+    download.call_ended(out.calls_made.back().first,
+                        peer_message{.from = other, .snapshot = stored, .piece = "x", .length = 65'536}, out.step());
+  }
+}
+
 TEST_CASE("a receiver of release 0.3 gets no snapshot with a folder, and causes no further one", "[log]") {
   noted_effects out;
   local_log log;
@@ -390,6 +423,125 @@ TEST_CASE("the window waits for silent replicas, and for stalled ones of release
   CHECK(peers.stored_by_all(own, out.chain) == 9);
   peers.note(report(1, machine_state::stalled), own, out.now);
   CHECK(peers.stored_by_all(own, out.chain) == 0);
+}
+
+TEST_CASE("a replica without a disk counts towards replicas_min for the window", "[log]") {
+  noted_effects out;
+  out.chain = {log_node(1), 4, {log_node(1), log_node(2)}, 2, true};
+  machine_report own{.self = log_node(1), .checked_in = 4, .state = machine_state::complete, .stored = 9};
+  machine_report other = own;
+  other.self = log_node(2);
+  peer_reports peers;
+  peers.follow_view(out.step());
+  peers.note(other, own, out.now);
+  CHECK(peers.stored_by_all(own, out.chain) == 0);
+  own.has_directory = true;
+  CHECK(peers.stored_by_all(own, out.chain) == 9);
+}
+
+TEST_CASE("a log ignores the messages of a chain that was forced from its own", "[log]") {
+  noted_effects out;
+  log_core core{{.has_machine = false}};
+  core.set_chain({log_node(1), 4, {log_node(1), log_node(2)}});
+  core.flush(out.step());
+  const bool is_forced = GENERATE(false, true);
+  const machine_report other{.self = log_node(2), .checked_in = is_forced ? 4 + epoch_gap : 5, .applied = 9};
+  core.called(1, encode_peer_message({.from = other}), out.step());
+  CHECK(core.status().others.at(0).applied == (is_forced ? 0U : 9U));
+}
+
+TEST_CASE("the epoch of a state machine is still known when its journal was set aside", "[log]") {
+  noted_effects out;
+  local_log log;
+  log.flush(0, out.step());
+  log.finished(out.last, {.stored = {.first = 11, .last = {1, 0, 10}, .synced = 10, .reached = {1, 4, 8}}}, out.step());
+  CHECK(log.lost_epoch() == position{1, 4, 8});
+}
+
+TEST_CASE("a snapshot that the disk has failed to accept is not checked with the epoch of the journal", "[log]") {
+  noted_effects out;
+  log_core core{{}};
+  core.set_chain({log_node(1), 4, {log_node(2)}});
+  stored_state stored{.last = {1, 1, 10}, .synced = 10, .journal_bytes = 100, .reached = {1, 1, 10}};
+  core.flush(out.step());
+  core.finished(std::exchange(out.last_run, 0), {.stored = stored}, out.step());
+  core.flush(out.step());
+  core.finished({.last_applied = 10, .is_durable = true}, out.step());
+
+  const window_page page{
+      .bounds = {.last = {1, 4, 60}, .first = 50, .has_machines = true}, .epoch = 4, .has_position = true};
+  const snapshot_info sent{{1, 3, 55}, 1};
+  const machine_report other{.self = log_node(2),
+                             .log = 1,
+                             .checked_in = 4,
+                             .state = machine_state::complete,
+                             .applied = 60,
+                             .offers = tag_of(sent)};
+  const bytes answer =
+      encode_peer_message({.what = peer_message::kind::snapshot, .from = other, .snapshot = sent, .piece = "x"});
+  for (int i = 0; i < 20 && !stored.snapshot; ++i, out.now += std::chrono::milliseconds{50}) {
+    core.flush(out.step());
+    if (out.last_query != 0) core.queried(std::exchange(out.last_query, 0), {}, page, out.step());
+    for (const auto& [call, to] : std::exchange(out.calls_made, {})) core.call_ended(call, {}, answer, out.step());
+    if (std::exchange(out.is_hashing, false)) core.finished({.of = machine_job::kind::digest}, out.step());
+    if (out.last_run == 0) continue;
+    if (std::holds_alternative<disk::accept_received>(out.last_job)) stored.snapshot = sent;
+    const std::error_code error = stored.snapshot ? std::make_error_code(std::errc::io_error) : std::error_code{};
+    core.finished(std::exchange(out.last_run, 0), {.error = error, .stored = stored}, out.step());
+  }
+  REQUIRE(stored.snapshot);
+  core.barrier(1, {}, out.step());
+  core.flush(out.step());
+  REQUIRE(out.last_query != 0);
+  CHECK(out.asked_about == stored.last);
+}
+
+TEST_CASE("a spare keeps calling another spare that has a part of its snapshot", "[log]") {
+  noted_effects out;
+  out.chain = {log_node(1), 4};
+  const machine_report own{.self = log_node(1), .offers = tag_of(snapshot_info{{1, 1, 8}, 100})};
+  peer_reports peers;
+  peers.note({.self = log_node(2), .checked_in = 4, .receives = own.offers}, own, out.now);
+  out.now += std::chrono::seconds{5};  // it has restarted, and knows only the replicas
+  peers.follow_view(out.step());
+  peers.flush(own, out.step());
+  CHECK(out.calls_made.at(0).second == log_node(2).at);
+}
+
+TEST_CASE("a spare whose state machine has failed before the first entry asks for the id of the log", "[log]") {
+  noted_effects out;
+  log_core core{{}};
+  core.set_chain({log_node(1), 4});
+  core.flush(out.step());
+  core.finished(out.last, {}, out.step());
+  core.flush(out.step());
+  core.finished({.error = errc::machine_failed}, out.step());
+  const auto answer_queries = [&] {
+    int count = 0;
+    for (int i = 0; i < 5; ++i, out.now += std::chrono::milliseconds{50}) {
+      core.flush(out.step());
+      if (out.last_query == 0) continue;
+      ++count;
+      core.queried(std::exchange(out.last_query, 0), {}, {.epoch = 4, .has_position = true}, out.step());
+    }
+    return count;
+  };
+  answer_queries();
+  REQUIRE(answer_queries() == 0);
+  core.called(1, encode_peer_message({.from = {.self = log_node(2), .log = 7, .checked_in = 4}}), out.step());
+  CHECK(answer_queries() == 1);
+}
+
+TEST_CASE("entries that keep timing out show in the status of the log", "[log]") {
+  noted_effects out;
+  log_core core{{.has_machine = false}};
+  for (ticket request = 1; request <= 20; ++request) {
+    core.submit(request, "entry", out.now + std::chrono::seconds{1}, out.step());
+    out.now += std::chrono::seconds{1};
+    core.flush(out.step());
+    REQUIRE(out.errors.at(request) == errc::timed_out);
+  }
+  CHECK(core.status().entries_failed_at == out.now);
 }
 
 TEST_CASE("a history id names the epoch of an entry, and a malformed one names no log", "[log]") {
