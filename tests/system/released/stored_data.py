@@ -1,7 +1,7 @@
 """Opens what the agents of a release stored: their directories after a crash of all, and their backup.
 
-Arguments: today's command, and one of 054ca21f, 0a508c66/{one,many,rocksdb} and 247c573c/{lone,grown,many,rocksdb};
-or 247c573c/programs/rocksdb built with today's library, and 247c573c/log.
+Arguments: today's command, and one of 054ca21f, 0a508c66/{one,many,rocksdb}, 247c573c/{lone,grown,many,rocksdb} and
+89c64bdb/{lone,recovered,many,rocksdb}; or a RocksDB example built with today's library, and {247c573c,89c64bdb}/log.
 """
 
 import contextlib
@@ -76,12 +76,14 @@ def check_0a508c66(kind):
         pass
 
 
-def check_247c573c(kind):
+def check_agents(release, kind):
+    """For 247c573c and later releases, whose archives have the same layout."""
     names, chains, engine = {"lone": ("a", [], []),
                              "grown": ("abc", [], []),
+                             "recovered": ("ade", [], []),
                              "many": ("abcd", ["--chains", "4"], []),
                              "rocksdb": ("abc", ["--chains", "2"], ["--engine", "rocksdb"])}[kind]
-    enter("247c573c/data.tar.xz", kind)
+    enter(f"{release}/data.tar.xz", kind)
     options = ["--cluster", "kept", "--expect", "1" if kind == "lone" else "3", "--preset", "lan", *chains, *engine]
     with serving(names, options, is_restored=False) as (a, *_):
         check(a.run("state", "get", "mood", "--member", "a", "--raw").stdout == "fine", "shared state is lost")
@@ -100,8 +102,8 @@ def first_answer(server, address, key):
         return server.wait_until(f"{server.name} reads {key}", answer)
 
 
-def check_log_of_247c573c():
-    enter("247c573c/data.tar.xz", "log")
+def check_log(release):
+    enter(f"{release}/data.tar.xz", "log")
     with Processes() as processes:
         servers = {}
         for number in (1, 2, 3):
@@ -132,9 +134,9 @@ def main():
         elif release == "0a508c66":
             check_0a508c66(kind)
         elif kind == "log":
-            check_log_of_247c573c()
+            check_log(release)
         else:
-            check_247c573c(kind)
+            check_agents(release, kind)
     return 0
 
 
