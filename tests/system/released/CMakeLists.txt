@@ -58,7 +58,7 @@ if(ARTILLERY_EXAMPLES AND artillery_has_sqlite AND TARGET artillery_admin)
     artillery_tier(long sqlite_of_${commit})
   endforeach()
 endif()
-if(TARGET example_rocksdb)
+if(ARTILLERY_EXAMPLES AND artillery_has_Rocksdb AND TARGET artillery_admin)  # the targets of examples do not exist yet
   foreach(commit IN ITEMS 247c573c 89c64bdb)
     set(name "network: today's RocksDB example opens the replicated log of ${commit}")
     add_test(NAME "${name}" COMMAND ${python} "${CMAKE_CURRENT_SOURCE_DIR}/stored_data.py" $<TARGET_FILE:example_rocksdb> ${commit}/log)
