@@ -223,7 +223,7 @@ TEST_CASE("a vote leaves a zone that holds a majority", "[node][voters]") {
   a.set_zones("112233");
   a.facts.replica.candidates = nodes("def");
   CHECK_FALSE(a.change_if_healthy("d"));
-  CHECK(a.change_if_healthy("df") == view_change::add(id('f')));
+  CHECK(a.change_if_healthy("df") == view_change{view_change::kind::add, id('f'), a.chain.epoch});
   a.adopt("abcf", "abc");
   a.settings.replace_voters = false;
   CHECK(a.after(0s).empty());
@@ -235,7 +235,7 @@ TEST_CASE("a voter gets a replica again if one zone has all of them", "[node][vo
   voting_node a{"bca", "bde"};
   a.set_zones("111231");
   a.facts.replica.candidates = nodes("ef");
-  CHECK(a.change_if_healthy("ef") == view_change::add(id('e')));
+  CHECK(a.change_if_healthy("ef") == view_change{view_change::kind::add, id('e'), a.chain.epoch});
   a.adopt("bcae", "bde");
   CHECK(a.change_if_healthy("bce") == view_change::withdraw(a.chain.epoch));
 }

@@ -326,3 +326,28 @@ TEST_CASE("without leases, a replica that was dropped unawares completes no back
   chain.world.run_for(1s);
   CHECK(completed == std::vector<std::size_t>{1});
 }
+
+TEST_CASE("of two requests to add a node to one view, only one succeeds", "[replication][views]") {
+  simulated_healing_chain chain{{.length = 2, .spares = 2, .wanted = 2}};
+  const std::uint64_t epoch = chain.newest().epoch;
+  const auto one = chain.begin_change(1, {view_change::kind::add, simulated_healing_chain::node(2), epoch}, 5s);
+  const auto other = chain.begin_change(1, {view_change::kind::add, simulated_healing_chain::node(3), epoch}, 5s);
+  const bool has_added_one = !chain.outcome_of_change(one);
+  CHECK(has_added_one == (chain.outcome_of_change(other) == errc::stale_epoch));
+  CHECK(chain.becomes({0, 1, has_added_one ? 2U : 3U}));
+}
+
+TEST_CASE("a request to add a node does not undo a removal that its sender has not seen", "[replication][views]") {
+  simulated_healing_chain chain{{.length = 2, .spares = 1, .wanted = 2}};
+  const node_id spare = simulated_healing_chain::node(2);
+  const view_change earlier{view_change::kind::add, spare, chain.newest().epoch};
+  const auto removal = chain.begin_change(1, view_change::remove(spare), 5s);
+  const auto waiting = chain.begin_change(1, earlier, 5s);
+  REQUIRE_FALSE(chain.outcome_of_change(removal));
+  CHECK(chain.outcome_of_change(waiting) == errc::stale_epoch);
+  CHECK(chain.change(1, earlier, 5s) == errc::stale_epoch);
+  CHECK(chain.newest().kept_out == std::vector{spare});
+
+  CHECK_FALSE(chain.change(1, {view_change::kind::add, spare, chain.newest().epoch}, 5s));
+  CHECK(chain.becomes({0, 1, 2}));
+}

@@ -572,8 +572,8 @@ struct view_change {
 
   kind what = kind::repair;  ///< selects the members that count
   node_id node;              ///< none for `repair`, `restart` and `withdraw`
-  /// The epoch of the view for which a `restart` or a `remove` is meant; 0: the one in force when the request arrives.
-  /// If another view is in force, a restart fails with `errc::chain_in_use`, and a removal with `errc::stale_epoch`.
+  /// The epoch of the view for which an `add`, a `remove` or a `restart` is meant; 0: the one in force when the request
+  /// arrives. In another view, a restart fails with `errc::chain_in_use`, and the others with `errc::stale_epoch`.
   std::uint64_t epoch = 0;
 
   /// @{

@@ -28,6 +28,7 @@ void request_change(replication::view_change what, node_step& step) {
   }
   const node_id& tail = chain.replicas.back().id.node;
   const bool adds = what.what == change_kind::add;
+  if (adds) what.epoch = chain.epoch;  // the request may wait at the tail, and must not outlast its view
   if (step.lives.is_own(tail) || (!adds && step.is_chain_replica()))
     return step.act(action::change_view{what, tail_request_timeout});
   const auto word = std::ranges::find(change_words, what.what, [](const auto& each) { return each.first; });
@@ -55,8 +56,7 @@ void serve_tail_request(const membership::message& request, node_step& step) {
   if (!node) return;
   for (const auto& [kind, word] : change_words) {
     if (text.starts_with(std::to_string(here.view.epoch) + std::string{word}))
-      step.act(
-          action::change_view{{kind, *node, kind == change_kind::remove ? here.view.epoch : 0}, tail_request_timeout});
+      step.act(action::change_view{{kind, *node, here.view.epoch}, tail_request_timeout});
   }
 }
 

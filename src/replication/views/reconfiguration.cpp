@@ -43,8 +43,9 @@ std::optional<errc> objection_to_change(const view_change& what, std::optional<e
                                         const placement& place) {
   if (what.what == view_change::kind::restart) return against_restart;
   if (!place.is_replica() || !place.follows_views()) return errc::not_serving;
-  if (what.what == view_change::kind::remove && what.epoch != 0 && what.epoch != place.view().epoch)
-    return errc::stale_epoch;
+  // The sender has judged that view. A later one may have drained the node, or admitted another one in its place.
+  const bool adds_or_removes = what.what == view_change::kind::add || what.what == view_change::kind::remove;
+  if (adds_or_removes && what.epoch != 0 && what.epoch != place.view().epoch) return errc::stale_epoch;
   if (what.what == view_change::kind::withdraw) {
     if (what.epoch != place.view().epoch) return errc::stale_epoch;
     return place.has_one_replica() ? std::optional{errc::invalid_argument} : std::nullopt;
