@@ -6,6 +6,7 @@
 
 #include "artillery/error.hpp"
 #include "artillery/replication/slots.hpp"
+#include "chains/knobs.hpp"
 #include "chains/mutant.hpp"
 #include "chains/pending_changes.hpp"
 #include "chains/reports.hpp"
@@ -34,8 +35,6 @@ constexpr duration retry_interval = std::chrono::seconds{1};
 constexpr duration report_interval = std::chrono::seconds{3};
 /// The queries of witnesses have calls from this one on. Those of users count from 1.
 constexpr call_id witness_calls = call_id{1} << 61U;
-/// A node that has been absent for longer than this is no witness that an accuser fails to reach.
-constexpr duration witness_absence_max = std::chrono::seconds{30};
 
 action::set_route route_of(std::size_t chain, const replication::view& view, const host_list& hosts) {
   action::set_route route{chain, {}, {}};
@@ -187,7 +186,8 @@ void core::testify(step& at) {
     if (own.failure.empty()) asked.replicas.push_back(&own.status);
   }
   for (const auto& [id, each] : hosts_.all()) {
-    if (id == settings_.id || (!each.runs && each.absent_since + witness_absence_max <= at.now())) continue;
+    const bool is_long_absent = !each.runs && each.absent_since + knobs::witness_absence_max.value() <= at.now();
+    if (id == settings_.id || knobs::witness_absence_max.reached_if(is_long_absent)) continue;
     asked.candidates.insert(each.runs ? asked.candidates.begin() : asked.candidates.end(), id);
   }
   witnesses_.update(asked);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "chains/knobs.hpp"
 #include "chains/mutant.hpp"
 #include "chains/placement/placement.hpp"
 #include "node/diagnosis/findings.hpp"
@@ -58,8 +59,9 @@ std::string pending_changes(const settings& own, const table_rows& table, const 
     const bool joins = each.tag.cluster == table.cluster.id || (each.tag.cluster == 0 && !table.cluster.is_alone);
     if (each.is_present && joins && !table.nodes.contains(id)) return "adding the node " + hosts.name_of(id);
   }
-  return placement{table, hosts, now - own.replace_after, now - unfit_patience}.next_move() ? "balancing the replicas"
-                                                                                            : "";
+  return placement{table, hosts, now - own.replace_after, now - knobs::unfit_patience.value()}.next_move()
+             ? "balancing the replicas"
+             : "";
 }
 
 void examine_stalls(const table_rows& table, const host_list& hosts, std::vector<finding>& into) {

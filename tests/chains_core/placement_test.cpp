@@ -7,6 +7,7 @@
 #include "artillery/node/types.hpp"
 #include "catch.hpp"
 #include "chains/diagnosis.hpp"
+#include "chains/knobs.hpp"
 #include "chains/operator_calls.hpp"
 #include "chains/pending_changes.hpp"
 #include "chains/placement/fitness_watch.hpp"
@@ -280,7 +281,7 @@ TEST_CASE("a chain that lacks replicas_min waits for an absent node only briefly
   CHECK_FALSE(is_replaced(fleet.now()));
   fleet.change_row(away, [](artillery::chains::node_row& row) { row.replicas_min = 3; });
   CHECK(is_replaced(fleet.now()));
-  CHECK_FALSE(is_replaced(fleet.now() - artillery::chains::unfit_patience));
+  CHECK_FALSE(is_replaced(fleet.now() - artillery::chains::knobs::unfit_patience.value()));
 }
 
 TEST_CASE("of two simultaneous drains that leave too few nodes, only one is stored", "[chains][placement]") {

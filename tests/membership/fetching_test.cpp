@@ -1,5 +1,7 @@
 #include "membership/recorder.hpp"
 
+#include "membership/knobs.hpp"
+
 using namespace bench;
 
 namespace {
@@ -239,11 +241,11 @@ TEST_CASE("the number of concurrent fetches is limited, and the next starts when
           "[membership][fetch]") {
   fetcher t;
   for (std::uint64_t i = 1; i <= 6; ++i) t.hear(i, t.teller);
-  REQUIRE(t.out.opened.size() == membership::fetches_at_once);
+  REQUIRE(t.out.opened.size() == membership::knobs::fetches_at_once.value());
   t.connect(0);
   const auto whole = event_from(t.origin, 1);
   t.answer(0, &whole);
-  CHECK(t.out.opened.size() == membership::fetches_at_once + 1);
+  CHECK(t.out.opened.size() == membership::knobs::fetches_at_once.value() + 1);
 }
 
 TEST_CASE("a fetch that waits for its next attempt starts as soon as a later one ends", "[membership][fetch]") {
@@ -252,10 +254,10 @@ TEST_CASE("a fetch that waits for its next attempt starts as soon as a later one
   t.connect(0);
   t.answer(0, nullptr);  // it is tried again after a pause, in which others take all places
   for (std::uint64_t i = 2; i <= 5; ++i) t.hear(i, t.teller);
-  REQUIRE(t.out.opened.size() == 1 + membership::fetches_at_once);
+  REQUIRE(t.out.opened.size() == 1 + membership::knobs::fetches_at_once.value());
   t.pass(300ms);
   t.core.link(connection::stream(t.out.opened[4].first, t.out.opened[4].second), link_state::down, t.now, t.out);
-  CHECK(t.out.opened.size() == 2 + membership::fetches_at_once);
+  CHECK(t.out.opened.size() == 2 + membership::knobs::fetches_at_once.value());
   const auto due = t.core.next_deadline();
   REQUIRE(due);
   CHECK(*due > t.now);
@@ -268,7 +270,7 @@ TEST_CASE("a flood of notices uses bounded memory, and opens no streams to unkno
     t.receive(make_peer(9).at, membership::gossip{}, {}, {event_from(t.origin, i)});
     t.core.check_invariants();
   }
-  CHECK(t.core.counted().dropped_over_limit == 200 - membership::fetches_max);
+  CHECK(t.core.counted().dropped_over_limit == 200 - membership::knobs::fetches_max.value());
   for (const auto& [number, to] : t.out.opened) CHECK(to == t.origin.at);
 }
 

@@ -2,6 +2,7 @@
 // bounded, live members remain, and messages between members still arrive.
 #include <malloc.h>
 
+#include "membership/knobs.hpp"
 #include "membership/recorder.hpp"
 #include "worlds/membership/membership_bounds.hpp"
 #include "worlds/membership/membership_world.hpp"
@@ -151,7 +152,7 @@ TEST_CASE("memory for one member that sends endless new topics and queries is bo
     if (i % 1'000 == 0) t.out.clear();
   }
   CHECK(t.core.held() <= sim::held_bound(membership::config{}));
-  CHECK(t.core.counted().queries_heard == membership::queries_heard_max);
+  CHECK(t.core.counted().queries_heard == membership::knobs::queries_heard_max.value());
   t.core.check_invariants();
   CHECK(t.core.events_base(speaker.id) == made_up);
 }

@@ -1,5 +1,6 @@
 #include <set>
 
+#include "membership/knobs.hpp"
 #include "membership/recorder.hpp"
 
 using namespace bench;
@@ -325,7 +326,7 @@ TEST_CASE("queries beyond the limit on unanswered ones are not delivered to the 
     t.receive(p.at, membership::gossip{}, {}, {question_of(p, i, {.timeout_ms = 60'000, .tags = {}, .members = {}})});
     t.core.check_invariants();
   }
-  CHECK(queries_told(t.out) == membership::queries_heard_max);
+  CHECK(queries_told(t.out) == membership::knobs::queries_heard_max.value());
   t.pass(61s);
   t.out.clear();
   t.receive(p.at, membership::gossip{}, {}, {question_of(p, 201, {.timeout_ms = 60'000, .tags = {}, .members = {}})});

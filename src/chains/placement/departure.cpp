@@ -6,6 +6,7 @@
 
 #include "artillery/error.hpp"
 #include "base/deadline.hpp"
+#include "chains/knobs.hpp"
 #include "chains/mutant.hpp"
 #include "chains/reports.hpp"
 #include "node/chain_role.hpp"
@@ -15,8 +16,6 @@ namespace artillery::chains {
 
 namespace {
 
-/// Without a table, no replica can withdraw. The others then drop it when it is gone.
-constexpr duration withdrawal_time_max = std::chrono::seconds{2};
 constexpr duration departure_interval = std::chrono::milliseconds{50};
 /// Time to learn of a view that was proposed before the tail received the notice, and to notify its tail, too.
 constexpr duration departure_notice_time = std::chrono::milliseconds{200};
@@ -41,7 +40,8 @@ void departure::begin(call_id call, const leave_options& how, time_point now) {
 void departure::update(const table_rows& table, const host_list& hosts, bool has_table, step& at) {
   if (!since_) return;
   // Only the last copy is worth an endless wait.
-  const bool is_overdue = at.now() >= std::min(until_, *since_ + leave_options::default_timeout);
+  const bool is_overdue =
+      at.now() >= until_ || knobs::departure_wait.reached_if(at.now() >= *since_ + knobs::departure_wait.value());
   const std::set<std::size_t> were_released = std::exchange(released_, {});
   std::string needed;
   for (const auto& [chain, own] : at.facts.replicas) {
@@ -72,7 +72,8 @@ void departure::update(const table_rows& table, const host_list& hosts, bool has
   at.wake_after(departure_interval);
   if (needed.empty()) {
     if (!released_.empty()) notifies_until_ = at.now() + departure_notice_time;
-    if (at.is_due(std::min(notifies_until_, needed_until_ + withdrawal_time_max))) complete({}, at);
+    const time_point gives_up_at = needed_until_ + knobs::withdrawal_time_max.value();
+    if (at.is_due(notifies_until_) || knobs::withdrawal_time_max.reached_if(at.is_due(gives_up_at))) complete({}, at);
     return;
   }
   needed_until_ = at.now();

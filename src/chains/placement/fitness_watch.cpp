@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "chains/knobs.hpp"
 #include "node/chain_role.hpp"
 
 namespace artillery::chains {
@@ -27,7 +28,8 @@ host_fitness fitness_watch::update(step& at) {
     return worst;
   }
   // The trouble may have ended only because replicas have moved away. It would return with them.
-  if (troubled_since_ && *troubled_since_ + unfit_patience <= at.now()) {
+  if (troubled_since_ &&
+      knobs::unfit_patience.reached_if(*troubled_since_ + knobs::unfit_patience.value() <= at.now())) {
     rest_ = std::clamp<duration>(2 * rest_, std::chrono::minutes{10}, std::chrono::hours{24});
     rests_until_ = at.now() + rest_;
   }
@@ -39,7 +41,7 @@ bool fitness_watch::update_loading(step& at) {
   const auto loads = [](const auto& each) { return each.second.failure.empty() && each.second.status.view.epoch == 0; };
   loads_since_ =
       std::ranges::any_of(at.facts.replicas, loads) ? std::optional{loads_since_.value_or(at.now())} : std::nullopt;
-  return loads_since_ && at.is_due(*loads_since_ + unfit_patience);
+  return loads_since_ && at.is_due(*loads_since_ + knobs::unfit_patience.value());
 }
 
 }  // namespace artillery::chains

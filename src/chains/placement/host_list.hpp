@@ -21,8 +21,6 @@ enum class host_fitness : std::uint8_t {
   cannot_join,  ///< only replicas outside their chains have trouble
   unfit         ///< a replica that serves has trouble
 };
-/// Replicas move away from a node whose trouble has lasted this long.
-inline constexpr duration unfit_patience = std::chrono::seconds{10};
 
 /// What a node publishes in `node_config::chains_tag`, after the number of chains.
 struct host_tag {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "chains/knobs.hpp"
+
 namespace artillery::chains {
 
 namespace {
@@ -27,19 +29,23 @@ std::optional<stall_cause> copy_progress::update(const replication::learner_stat
     if (phase_ == stall_cause::no_request) advanced_at_ = now;
     phase_ = learner->has_checkpoint ? stall_cause::not_caught_up : stall_cause::copy_stopped;
     if (advances(*learner)) {
-      extension_ = std::min(extension_ + passed, extension_max);
+      extension_ += passed;
+      const duration most = knobs::stall_extension_max.value();
+      if (knobs::stall_extension_max.reached_if(extension_ >= most)) extension_ = most;
       advanced_at_ = now;
     }
   } else if (is_excused && phase_ == stall_cause::no_request && now < began_at_ + excuse_max) {
     advanced_at_ = now;
   }
-  if (unreachable_since_ && *unreachable_since_ + unreachable_timeout <= now) return stall_cause::unreachable;
-  return advanced_at_ + timeout + extension_ <= now ? std::optional{phase_} : std::nullopt;
+  const bool is_unreachable = unreachable_since_ && *unreachable_since_ + knobs::unreachable_timeout.value() <= now;
+  if (knobs::unreachable_timeout.reached_if(is_unreachable)) return stall_cause::unreachable;
+  const bool has_stalled = advanced_at_ + knobs::stall_timeout.value() + extension_ <= now;
+  return knobs::stall_timeout.reached_if(has_stalled) ? std::optional{phase_} : std::nullopt;
 }
 
 bool copy_progress::advances(const replication::learner_status& learner) {
   if (learner.has_checkpoint) return learner.lag < std::exchange(least_lag_, std::min(least_lag_, learner.lag));
-  if (learner.objects_sent < most_sent_ && restarts_ < restarts_max) {
+  if (learner.objects_sent < most_sent_ && !knobs::copy_restarts_max.is_reached_by(restarts_)) {
     ++restarts_;
     most_sent_ = 0;
     least_lag_ = no_lag_seen;

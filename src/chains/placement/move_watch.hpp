@@ -17,13 +17,7 @@ namespace artillery::chains {
 /// Distinguishes a node that receives its copy slowly from one that makes no progress.
 class copy_progress {
 public:
-  /// A learner gets the time for which it has made progress in addition, up to `extension_max`.
-  static constexpr duration timeout = std::chrono::seconds{30};
-  static constexpr duration extension_max = std::chrono::minutes{10};
-  static constexpr duration unreachable_timeout = std::chrono::seconds{10};
   static constexpr duration excuse_max = std::chrono::hours{1};
-  /// A copy that starts over more often must get further than before.
-  static constexpr int restarts_max = 3;
 
   explicit copy_progress(time_point now) noexcept : began_at_{now}, advanced_at_{now}, seen_at_{now} {}
 
@@ -45,7 +39,7 @@ private:
   stall_cause phase_ = stall_cause::no_request;
   std::uint64_t most_sent_ = 0;
   std::uint64_t least_lag_ = no_lag_seen;
-  int restarts_ = 0;
+  std::size_t restarts_ = 0;
 };
 
 /// At the tail of each chain, watches the wanted nodes that are no replicas yet. Writes `node_row::stalls`, from which

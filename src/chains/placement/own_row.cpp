@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "chains/knobs.hpp"
+
 namespace artillery::chains {
 
 namespace {
@@ -61,10 +63,10 @@ void own_row::drop_stalls(const table_rows& table, node_row& row, const step& at
   const auto is_abandoned = [&](const auto& each) { return !table.wanted_of(each.first).has(self); };
   if (std::ranges::none_of(row.stalls, is_abandoned)) return rests_until_.reset();
   if (!rests_until_) {
-    rest_ = std::clamp(2 * rest_, rest_min, rest_max);
+    rest_ = std::clamp(2 * rest_, knobs::rest_min.value(), rest_max);
     rests_until_ = at.now() + rest_;
   }
-  if (*rests_until_ <= at.now()) std::erase_if(row.stalls, is_abandoned);
+  if (knobs::rest_min.reached_if(*rests_until_ <= at.now())) std::erase_if(row.stalls, is_abandoned);
 }
 
 }  // namespace artillery::chains

@@ -13,8 +13,7 @@ namespace artillery::chains {
 /// Each write makes all nodes read the table, so small changes are not written.
 class own_row {
 public:
-  /// After an abandoned move, the planner avoids this node for a time that doubles from the first to the second.
-  static constexpr duration rest_min = std::chrono::minutes{1};
+  /// Longest time for which the planner avoids this node after an abandoned move: see `knobs::rest_min`.
   static constexpr duration rest_max = std::chrono::hours{1};
 
   void update(const table_rows& table, const std::string& zone, step& at);

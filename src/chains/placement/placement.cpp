@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "artillery/chains/types.hpp"
+#include "chains/knobs.hpp"
 #include "chains/mutant.hpp"
 
 namespace artillery::chains {
@@ -42,8 +43,7 @@ bool placement::node_load::has_room() const noexcept {
 }
 
 bool placement::node_load::is_busy() const noexcept {
-  constexpr std::size_t moves_max = 2;
-  return is_present && moves >= moves_max;
+  return is_present && knobs::moves_max.is_reached_by(moves);
 }
 
 placement::placement(const table_rows& table, const host_list& hosts, time_point lost_before, time_point unfit_before)

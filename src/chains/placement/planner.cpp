@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "artillery/replication/slots.hpp"
+#include "chains/knobs.hpp"
 #include "chains/mutant.hpp"
 #include "chains/placement/placement.hpp"
 #include "replication/views/epoch_layout.hpp"
@@ -18,8 +19,6 @@ namespace {
 constexpr duration founding_calm = std::chrono::seconds{1};
 constexpr duration plan_interval = std::chrono::seconds{1};
 constexpr duration plan_timeout = std::chrono::seconds{5};
-/// In a network partition, a second planner may register the nodes that this one erases.
-constexpr duration erasure_interval = std::chrono::seconds{10};
 
 /// A later node must show that it reads this table. The founders cannot know the cluster's id yet.
 bool belongs_to(const host_list::host& node, const table_rows& table) noexcept {
@@ -86,7 +85,7 @@ table_update plan(const table_rows& table, const host_list& hosts, const setting
   if (!table.sources.empty() && table.views.size() >= own.count) update.replace_sources(table, {});
   if (!update.empty() || !table.sources.empty()) return update;
 
-  placement loads{table, hosts, now - own.replace_after, now - unfit_patience};
+  placement loads{table, hosts, now - own.replace_after, now - knobs::unfit_patience.value()};
   for (std::size_t chain = 0; chain < own.count && table.cluster.backup == 0 && !update.is_full(); ++chain) {
     const auto first = table.wanted.contains(chain) ? std::nullopt : loads.place(chain);
     if (!first) continue;
@@ -128,8 +127,8 @@ void planner::update(table_copy& copy, const host_list& hosts, bool has_news, st
   const table_rows& table = copy.rows();
   const table_update next =
       table.cluster.id == 0 ? found(copy, hosts, at) : plan(table, hosts, at.settings, at.now(), at.facts.time_of_day);
-  if (next.erases_nodes() && at.now() < erases_at_) return;
-  if (next.erases_nodes()) erases_at_ = at.now() + erasure_interval;
+  if (knobs::erasure_interval.reached_if(next.erases_nodes() && at.now() < erases_at_)) return;
+  if (next.erases_nodes()) erases_at_ = at.now() + knobs::erasure_interval.value();
   if (!next.empty()) writing_ = at.write(next.finish(), plan_timeout);
 }
 

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "chains/knobs.hpp"
 #include "chains/mutant.hpp"
 #include "chains/placement/planner.hpp"
 #include "chains/reports.hpp"
@@ -21,14 +22,10 @@ namespace {
 /// A tail reports no event when a node asks to join.
 constexpr duration move_interval = std::chrono::milliseconds{50};
 constexpr duration change_timeout = std::chrono::seconds{1};
-/// A head gives up its place only in a view that has lasted this long, so that it adds to no other trouble.
-constexpr duration head_change_calm = std::chrono::seconds{5};
 /// A tail may admit a node for some time after it has last asked to join.
 constexpr duration admission_time = std::chrono::seconds{3};
 /// A replica reports no event when it has compared its data with the chain.
 constexpr duration comparison_interval = std::chrono::milliseconds{250};
-/// The tail may not know yet that a new learner is wanted.
-constexpr duration unwanted_learner_time = std::chrono::seconds{3};
 
 /// Whether the chain has all its copies at the wanted nodes.
 bool has_arrived(const replication::view& chain, const wanted_row& wanted, const host_list& hosts) {
@@ -177,7 +174,7 @@ bool replica_host::should_withdraw(const hosted& own, const situation& now, step
   // Replicas join at the tail. So each head before the wanted one withdraws, and joins again.
   return now.here.role == replication::role::head && now.wanted.nodes.front() != self &&
          is_in_place(view, now.wanted) && has_arrived(view, now.wanted, now.hosts) &&
-         at.is_due(own.epoch_since + head_change_calm);
+         knobs::head_change_calm.reached_if(at.is_due(own.epoch_since + knobs::head_change_calm.value()));
 }
 
 void replica_host::tend_replica(hosted& own, const situation& now, step& at) {
@@ -194,7 +191,8 @@ void replica_host::tend_replica(hosted& own, const situation& now, step& at) {
 void replica_host::drop_learners(hosted& own, const situation& now, step& at) {
   const replication::view& view = now.here.view;
   if (view.learners.empty() || !now.wants_all_copies || !has_arrived(view, now.wanted, now.hosts)) return;
-  if (!at.is_due(std::max(own.changes_at, own.epoch_since + unwanted_learner_time))) return;
+  const time_point drops_at = std::max(own.changes_at, own.epoch_since + knobs::unwanted_learner_time.value());
+  if (!knobs::unwanted_learner_time.reached_if(at.is_due(drops_at))) return;
   own.changes_at = at.now() + change_timeout;
   for (const replication::member& each : view.learners)
     at.act(action::hint{each.id.node, replication::peer_hint::failed, now.chain});

@@ -7,6 +7,7 @@
 #include "artillery/replication/slots.hpp"
 #include "base/codec/crc32c.hpp"
 #include "base/codec/cursor.hpp"
+#include "chains/knobs.hpp"
 #include "replication/wire/message.hpp"
 
 namespace artillery::chains {
@@ -278,8 +279,7 @@ void table_update::erase_node(const node_id& node, const node_row& row) {
 }
 
 bool table_update::is_full() const noexcept {
-  constexpr std::size_t changes_max = 80;
-  return write_.changes.size() + touched_.size() >= changes_max;
+  return knobs::table_changes_max.is_reached_by(write_.changes.size() + touched_.size());
 }
 
 table_write table_update::finish() const {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "membership/knobs.hpp"
 #include "membership/messaging/user_events.hpp"
 #include "membership/mutant.hpp"
 
@@ -10,7 +11,7 @@ namespace artillery::membership {
 void ended_processes::add(const node_id& origin, std::uint64_t boot, std::uint64_t last) {
   if (mutant(mutation::forgets_ended_processes)) return;
   remove(origin, boot);
-  if (all_.size() >= ended_processes_max) all_.erase(all_.begin());
+  if (knobs::ended_processes_max.is_reached_by(all_.size())) all_.erase(all_.begin());
   all_.push_back({.origin = origin, .boot = boot, .last = last});
 }
 

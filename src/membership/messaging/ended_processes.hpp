@@ -10,8 +10,6 @@
 
 namespace artillery::membership {
 
-/// Number of ended processes that are remembered. The oldest one is removed first.
-inline constexpr std::size_t ended_processes_max = 1'024;
 /// Number of questions about each ended process. Several are needed, since other members may have missed events, too.
 inline constexpr std::uint32_t questions_per_ended_process = 8;
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "membership/knobs.hpp"
 #include "membership/mutant.hpp"
 
 namespace artillery::membership {
@@ -60,7 +61,7 @@ fetch* fetches::want(const node_id& origin, std::uint64_t boot, std::uint64_t nu
   for (fetch& f : all_) {
     if (f.origin == origin && f.boot == boot && f.number == number) return &f;
   }
-  if (all_.size() >= fetches_max) return nullptr;
+  if (knobs::fetches_max.is_reached_by(all_.size())) return nullptr;
   all_.push_back({.origin = origin, .boot = boot, .number = number, .sources = {}, .next_at = {}});
   return &all_.back();
 }
@@ -111,7 +112,7 @@ void fetches::poll(const user_events& events, bool is_cut_off, stream_table& str
 }
 
 void fetches::begin(fetch& f, bool is_cut_off, stream_table& streams, const step_context& step) {
-  if (f.given_up() || under_way() >= fetches_at_once || (f.next_at && step.now < *f.next_at)) return;
+  if (f.given_up() || knobs::fetches_at_once.is_reached_by(under_way()) || (f.next_at && step.now < *f.next_at)) return;
   if (mutant(mutation::notices_suffice)) return;
   f.next_at.reset();
   const std::vector<endpoint> sources = sources_of(f, is_cut_off, step);
@@ -166,7 +167,7 @@ std::size_t fetches::under_way() const noexcept {
 }
 
 void fetches::add_deadlines(earliest_deadline& first) const noexcept {
-  if (under_way() >= fetches_at_once) return;  // the next one starts when one of these ends
+  if (knobs::fetches_at_once.is_reached_by(under_way())) return;  // the next one starts when one of these ends
   for (const fetch& f : all_) {
     if (f.stream == 0 && !f.given_up()) first.add(f.next_at);
   }

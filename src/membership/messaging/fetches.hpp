@@ -10,10 +10,6 @@
 
 namespace artillery::membership {
 
-/// Number of events that are being fetched or wait for it. Notices of further ones are dropped; they arrive again.
-inline constexpr std::size_t fetches_max = 64;
-/// Number of these that are fetched over streams at the same time.
-inline constexpr std::size_t fetches_at_once = 4;
 /// Number of streams tried for one event before fetching it is given up.
 inline constexpr std::uint32_t fetch_attempts_max = 8;
 /// Likewise, if datagrams pass to the members that were tried, but no streams open.

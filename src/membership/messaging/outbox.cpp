@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "membership/knobs.hpp"
 #include "membership/mutant.hpp"
 
 namespace artillery::membership {
@@ -30,8 +31,10 @@ bool is_within_share(const send_load& own, const send_load& all, const send_load
     const std::size_t left_free = is_small ? 0 : wanted + limit * shared.reserve;
     return added.*unit == 0 || all.*unit + added.*unit + left_free <= limit * shared.total;
   };
-  return fits(&send_load::count, limits.messages_max) && fits(&send_load::bytes, limits.messages_bytes_max) &&
-         fits(&send_load::excess, messages_excess_max);
+  const bool has_too_many = !fits(&send_load::count, knobs::messages_max.value(limits.messages_max));
+  const bool has_long_line = !fits(&send_load::excess, knobs::messages_excess_max.value());
+  return !knobs::messages_max.reached_if(has_too_many) && fits(&send_load::bytes, limits.messages_bytes_max) &&
+         !knobs::messages_excess_max.reached_if(has_long_line);
 }
 
 }  // namespace
@@ -84,7 +87,7 @@ const waiting_message* outbox::next() {
   if (m.number == 0 && is_round_due_) return nullptr;
   const std::uint64_t number = m.number == 0 ? last_number_ + 1 : m.number;
   if (!in_flight_.empty() && (number - in_flight_.front().number >= window_ ||
-                              bytes_in_flight_ + m.payload.size() > message_bytes_unheard_max)) {
+                              knobs::message_bytes_unheard_max.is_exceeded_by(bytes_in_flight_ + m.payload.size()))) {
     return nullptr;
   }
   if (m.number == 0) m.number = ++last_number_;

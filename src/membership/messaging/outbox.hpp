@@ -16,10 +16,6 @@ namespace artillery::membership {
 /// Number of a sender's latest message numbers that the receiver remembers individually. A sender uses no number that
 /// is this far above its oldest one without a receipt.
 inline constexpr std::uint64_t message_window = 256;
-/// Most payload bytes that are sent to one member before their receipts arrive. A single larger message is allowed.
-inline constexpr std::size_t message_bytes_unheard_max = std::size_t{256} << 10U;
-/// Number of messages that may wait for room, for one member and topic.
-inline constexpr std::size_t messages_excess_max = 1'024;
 /// All topics of a member, and all members, share these multiples of the limits for one topic.
 inline constexpr std::size_t member_limit_factor = 2;
 inline constexpr std::size_t total_limit_factor = 8;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "membership/knobs.hpp"
 #include "membership/mutant.hpp"
 
 namespace artillery::membership {
@@ -80,7 +81,7 @@ std::error_code queries::validate(const std::string& topic, const bytes& payload
   }
   if (filter_size(options) > query_filter_size_max) return errc::too_large;
   if (payload.size() > query_size_max(settings, topic, options)) return errc::too_large;
-  if (open_.size() >= settings.queries_max) return errc::would_overflow;
+  if (knobs::queries_max.is_reached_by(open_.size(), settings.queries_max)) return errc::would_overflow;
   return {};
 }
 
@@ -173,7 +174,7 @@ void queries::on_direct_query(const direct_query& m, messages& direct_messages, 
   if (!step.self.is_running() || m.addressee != step.self.tag()) return;
   const member_row* sender = known_sender(m.sender, m.boot, step);
   if (sender == nullptr) return;  // the query will be repeated
-  if (heard_.size() >= queries_heard_max) {
+  if (knobs::queries_heard_max.is_reached_by(heard_.size())) {
     ++step.counted.dropped_over_limit;
     return;
   }
@@ -229,7 +230,7 @@ void queries::on_reply_receipt(const endpoint& from, const reply_receipt& m, con
 bool queries::add(heard_query what) {
   // A later process of the same member numbers its queries anew.
   std::erase_if(heard_, [&](const heard_query& q) { return q.asker == what.asker && q.boot != what.boot; });
-  if (heard_.size() >= queries_heard_max) return false;
+  if (knobs::queries_heard_max.is_reached_by(heard_.size())) return false;
   heard_.push_back(std::move(what));
   return true;
 }

@@ -13,10 +13,6 @@
 
 namespace artillery::membership {
 
-/// Number of other members' queries that wait for this node's application at a time. Further ones are not delivered to
-/// it.
-inline constexpr std::size_t queries_heard_max = 64;
-
 /// A query of this node that has not ended.
 struct open_query {
   std::uint64_t call = 0;    ///< the caller's number for it

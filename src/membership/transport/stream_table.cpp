@@ -1,5 +1,7 @@
 #include "membership/transport/stream_table.hpp"
 
+#include "membership/knobs.hpp"
+
 namespace artillery::membership {
 
 stream* stream_table::open(stream_purpose purpose, const endpoint& to, const step_context& step) {
@@ -27,7 +29,8 @@ stream* stream_table::open(stream_purpose purpose, const endpoint& to, const ste
 bool stream_table::accept(const connection& which, const step_context& step) {
   const auto served = std::count_if(streams_.begin(), streams_.end(),
                                     [](const stream& s) { return s.purpose == stream_purpose::serve; });
-  if (which.outgoing() || static_cast<std::size_t>(served) >= step.settings.streams_max) {
+  if (which.outgoing() ||
+      knobs::streams_max.is_reached_by(static_cast<std::size_t>(served), step.settings.streams_max)) {
     ++step.counted.dropped_over_limit;
     step.out.close(which.number);
     return false;

@@ -5,13 +5,11 @@
 
 #include "node/diagnosis/finding_codec.hpp"
 #include "node/diagnosis/replica_survey.hpp"
+#include "node/knobs.hpp"
 
 namespace artillery::detail {
 
 namespace {
-
-/// A query names its members only if their ids fit into a datagram.
-constexpr std::size_t named_members_max = 32;
 
 bool may_stop_calls(const finding& one) noexcept {
   return one.stops_calls() || one.code == finding_code::too_few_replicas ||
@@ -40,17 +38,17 @@ void finding_survey::update(node_step& step) {
 void finding_survey::ask_everyone(node_step& step) {
   std::vector<node_id> asked = step.lives.others();
   const std::size_t members = asked.size();
-  if (members > named_members_max && step.settings.has_own_chain) asked = step.lives.other_hosts();
+  if (knobs::named_members_max.is_exceeded_by(members) && step.settings.has_own_chain) asked = step.lives.other_hosts();
   reporters_.clear();
   if (asked.empty()) return findings_.clear();
-  const std::size_t answers = asked.size() > named_members_max ? members : asked.size();
+  const std::size_t answers = knobs::named_members_max.is_exceeded_by(asked.size()) ? members : asked.size();
   shared_for_ = std::max(replica_survey::shared_for, shared_per_member * static_cast<duration::rep>(answers));
   ask(std::move(asked), step);
 }
 
 void finding_survey::ask(std::vector<node_id> asked, node_step& step) {
   const duration timeout = replica_survey::timeout_for(asked, step.facts);
-  if (asked.size() > named_members_max) asked.clear();
+  if (knobs::named_members_max.is_exceeded_by(asked.size())) asked.clear();
   is_open_ = true;
   step.act(action::ask_members{{ticket::owner::findings},
                                std::string{node_config::ping_topic},
@@ -74,7 +72,8 @@ void finding_survey::conclude(const node_reply& reply, const node_step& step) {
   reporters_.clear();
   for (const auto& [from, answer] : reply.answers) {
     auto found = decode_findings(as_bytes(answer), from, step.facts.chains.table).value_or(std::vector<finding>{});
-    if (reporters_.size() < named_members_max && std::ranges::any_of(found, may_stop_calls)) reporters_.push_back(from);
+    if (reporters_.size() < knobs::named_members_max.value() && std::ranges::any_of(found, may_stop_calls))
+      reporters_.push_back(from);
     for (finding& each : found) add(std::move(each));
   }
 }

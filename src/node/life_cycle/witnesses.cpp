@@ -6,6 +6,7 @@
 
 #include "base/codec/cursor.hpp"
 #include "node/chain_role.hpp"
+#include "node/knobs.hpp"
 #include "node/mutant.hpp"
 
 namespace artillery::detail {
@@ -18,7 +19,6 @@ constexpr std::string_view witness_mark = "witness";
 constexpr std::size_t accused_max = 8;
 constexpr std::size_t witness_chains_max = 32;
 constexpr std::size_t witnesses_max = 3;
-constexpr std::size_t testimonies_max = 32;
 /// A round takes at most twice the time of a probe, which is a sixteenth of the chain's lease within these bounds.
 constexpr duration probe_time_min = std::chrono::milliseconds{125};
 constexpr duration probe_time_max = std::chrono::seconds{2};
@@ -90,7 +90,7 @@ bool witnesses::is_question(const membership::query& asked) noexcept {
 }
 
 void witnesses::on_question(const membership::query& asked) {
-  if (testimonies_.size() < testimonies_max) testimonies_.push_back({asked});
+  if (!knobs::testimonies_max.is_reached_by(testimonies_.size())) testimonies_.push_back({asked});
 }
 
 void witnesses::on_answers(std::uint64_t number, const std::vector<std::pair<node_id, std::string>>& answers) {

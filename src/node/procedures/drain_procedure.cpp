@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/deadline.hpp"
+#include "node/knobs.hpp"
 #include "node/life_cycle/copy_policy.hpp"
 #include "node/procedures/tail_request.hpp"
 
@@ -13,8 +14,6 @@ namespace artillery::detail {
 namespace {
 
 constexpr duration drain_request_interval = std::chrono::milliseconds{250};
-/// Time in which a node that has just started finds the chain.
-constexpr duration drain_newcomers_wait = std::chrono::seconds{3};
 
 }  // namespace
 
@@ -86,10 +85,11 @@ std::optional<call_result> drain_procedure::release(drain& one, const peer_repor
   const replication::view& chain = step.newest_view();
   if (step.lives.is_present(one.node) && !reports.contains(one.node)) return std::nullopt;
   release_request asked{one.node, lists_node(chain.replicas, one.node) ? step.size() : 1};
+  const time_point newcomers_until = one.since + knobs::drain_newcomers_wait.value();
   for (const node_id& who : step.lives.others()) {
     const auto found = reports.find(who);
     const bool is_new = found == reports.end() || (found->second.can_host && found->second.known.genesis == 0);
-    if (is_new && step.now < one.since + drain_newcomers_wait) asked.newcomers.push_back(who);
+    if (is_new && !knobs::drain_newcomers_wait.reached_if(step.now >= newcomers_until)) asked.newcomers.push_back(who);
   }
   // An absent node holds nothing that another one could fetch.
   const release_verdict verdict = reports.contains(one.node) ? may_release(asked, chain, reports) : release_verdict{};

@@ -8,6 +8,7 @@
 #include "base/deadline.hpp"
 #include "node/diagnosis/advice.hpp"
 #include "node/diagnosis/log_copies.hpp"
+#include "node/knobs.hpp"
 #include "node/mutant.hpp"
 #include "node/procedures/tail_request.hpp"
 #include "node/voter_roll.hpp"
@@ -20,15 +21,9 @@ namespace {
 constexpr std::string_view stays = "stays";
 /// How long a node waits to be dropped. That does not happen if the others run an older release, or voters are away.
 constexpr duration removal_wait_max = std::chrono::seconds{1};
-/// How long other nodes have to find the chain. One that has just started looks for it first.
-constexpr duration newcomers_wait = std::chrono::seconds{5};
-/// Time for the entries that the leader has accepted. No event reports the end of its term.
-constexpr duration resignation_max = std::chrono::seconds{10};
 constexpr duration resignation_interval = std::chrono::milliseconds{10};
 /// Time for a replica that was dropped to notify the others that it no longer answers reads.
 constexpr duration notice_wait = std::chrono::milliseconds{100};
-/// Maximum time for leaving, once it no longer waits for another copy.
-constexpr duration going_max = std::chrono::seconds{6};
 /// Interval at which the log repeats what the node waits for.
 constexpr duration remark_interval = std::chrono::seconds{10};
 /// The tickets of the survey have the number of a call.
@@ -94,7 +89,7 @@ void leave_procedure::update(node_step& step) {
   if (request_ && !going_) request_->is_forced ? go(*request_, true, step) : decide(*request_, step);
   if (!request_ || !going_) return;
   const bool is_done = step.has_reached(going_->replica_until) && going_->has_left_cluster;
-  if (!is_done && !step.has_reached(going_->until)) return;
+  if (!is_done && !knobs::going_max.reached_if(step.has_reached(going_->until))) return;
   complete(*request_, {}, step);
   step.out.stop = std::error_code{};
 }
@@ -115,7 +110,7 @@ std::optional<release_verdict> leave_procedure::judge(request& own, node_step& s
   peer_reports& reports = *own.reports;
   reports.insert_or_assign(step.settings.id, here);
   std::erase_if(reports, [&](const auto& each) { return !step.lives.is_present(each.first); });
-  const bool is_early = !step.has_reached(own.since + newcomers_wait);
+  const bool is_early = !knobs::newcomers_wait.reached_if(step.has_reached(own.since + knobs::newcomers_wait.value()));
   release_request asked{step.settings.id, step.is_chain_replica() ? step.settings.replicas_min : 1,
                         movable_voters(reports, step), newcomers_of(reports, is_early, step)};
   // A drained node takes nothing, and a view may still list the former process of this one.
@@ -146,7 +141,8 @@ void leave_procedure::decide(request& own, node_step& step) {
   const bool is_last_copy = verdict->holders.empty() && verdict->lacks != shortfall::vote;
   const bool is_overdue = step.has_reached(own.until);
   // Only the last copy is worth an endless wait, and none on a disk while no majority can admit its successor.
-  const bool is_in_vain = step.has_reached(own.since + leave_options::default_timeout) && chain.learners.empty();
+  const bool is_in_vain = knobs::successor_wait.reached_if(
+      step.has_reached(own.since + knobs::successor_wait.value()) && chain.learners.empty());
   const bool returns_later = step.settings.stores_objects && !has_majority(chain, step.lives);
   const bool waits =
       verdict->is_worth_waiting() && (is_last_copy ? !(is_in_vain && returns_later) : !(is_overdue || is_in_vain));
@@ -193,7 +189,8 @@ bool leave_procedure::resign(request& own, node_step& step) {
   if (!step.facts.log || !step.settings.has_replica() || mutant(node_mutation::leaves_as_leader)) return true;
   if (!own.resigned_at) step.act(action::resign{true});
   own.resigned_at = own.resigned_at.value_or(step.now);
-  if (step.facts.log->leader != step.settings.id || step.now >= *own.resigned_at + resignation_max) return true;
+  if (step.facts.log->leader != step.settings.id) return true;
+  if (knobs::resignation_max.reached_if(step.now >= *own.resigned_at + knobs::resignation_max.value())) return true;
   step.wake_at(step.now + resignation_interval);
   return false;
 }
@@ -237,7 +234,7 @@ void leave_procedure::report_wait(request& own, std::string text, bool is_logged
 /// leaves. A retired replica then notifies the tail, which need not wait for its lease to end.
 void leave_procedure::go(request& own, bool expects_drop, node_step& step) {
   const bool is_listed = step.is_chain_replica() && step.facts.replica.view.replicas.size() > 1;
-  going_ = going{step.now + going_max, step.now};
+  going_ = going{step.now + knobs::going_max.value(), step.now};
   if (is_listed || own.retired_at) {
     step.act(action::retire{});
     going_->replica_until += is_listed && expects_drop ? removal_wait_max : notice_wait;

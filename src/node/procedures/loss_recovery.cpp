@@ -7,6 +7,7 @@
 
 #include "node/diagnosis/advice.hpp"
 #include "node/diagnosis/finding_codec.hpp"
+#include "node/knobs.hpp"
 #include "node/life_cycle/copy_policy.hpp"
 
 namespace artillery::detail {
@@ -15,8 +16,6 @@ namespace {
 
 /// Time before a loss is reported: news of restarted nodes, or of a newer view, needs a moment to arrive.
 constexpr duration loss_settle = std::chrono::seconds{1};
-/// The same if nodes may be about to return: a node that has just started does not know the others yet.
-constexpr duration unseen_settle = std::chrono::seconds{10};
 constexpr duration loss_answer_timeout = std::chrono::seconds{2};
 constexpr duration loss_retry = std::chrono::seconds{1};
 /// Time for the restart. If the chain does not serve by then, the loss is reported as a conflict.
@@ -28,9 +27,11 @@ bool may_return_empty(const lost_copies& lost, const node_step& step) noexcept {
          step.facts.replica.view.storage == replication::storage_mode::memory;
 }
 
-duration settle_time(const lost_copies& lost, const replication::view& chain) noexcept {
+bool has_loss_settled(const lost_copies& lost, const replication::view& chain, time_point since, node_step& step) {
   const bool is_on_disk = chain.storage != replication::storage_mode::memory;
-  return !lost.unseen.empty() || (is_on_disk && !lost.gone.empty()) ? unseen_settle : loss_settle;
+  const bool may_return = !lost.unseen.empty() || (is_on_disk && !lost.gone.empty());
+  if (!may_return) return step.has_reached(since + loss_settle);
+  return knobs::unseen_settle.reached_if(step.has_reached(since + knobs::unseen_settle.value()));
 }
 
 /// Releases up to 0.3 send an empty answer. With only such voters, the timeout of the probe must suffice.
@@ -64,7 +65,7 @@ void loss_recovery::update(node_step& step, bool has_chain) {
   loss_.counts_copies = loss_.counts_copies && may_return_empty(*lost, step);
   if (loss_.counts_copies) count_copies(step);
   if (!step.has_reached(loss_.returns_by)) return;
-  const bool is_settled = loss_.conflict || step.has_reached(*loss_.since + settle_time(*lost, chain));
+  const bool is_settled = loss_.conflict || has_loss_settled(*lost, chain, *loss_.since, step);
   if (!inquiry_ && !loss_.counts_copies && is_settled && step.has_reached(loss_.asks_at)) ask(*lost, step);
   if (loss_.conflict) {
     loss_.conflict = chain_conflict{chain_conflict::reason::data_lost, lost->restarted,

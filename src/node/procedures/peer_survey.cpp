@@ -6,15 +6,13 @@
 #include "node/chain_role.hpp"
 #include "node/diagnosis/log_copies.hpp"
 #include "node/diagnosis/pending_changes.hpp"
+#include "node/knobs.hpp"
 #include "node/life_cycle/copy_policy.hpp"
 #include "node/mutant.hpp"
 
 namespace artillery::detail {
 
 namespace {
-
-/// A query names at most this many members, since it must fit into a datagram. Otherwise it asks all.
-constexpr std::size_t surveyed_by_name_max = 24;
 
 // --- the questions of releases up to 0.4: see docs/internals/register-and-log-formats.md ---
 
@@ -160,7 +158,7 @@ std::optional<peer_reports> peer_survey::poll(const std::vector<node_id>& nodes,
 void peer_survey::ask(ticket::question what, std::vector<node_id> nodes, ticket reply, node_step& step) {
   std::erase_if(nodes, [&](const node_id& who) { return step.lives.is_own(who) || !step.lives.is_present(who); });
   if (nodes.empty()) return;
-  if (nodes.size() > surveyed_by_name_max) nodes.clear();
+  if (knobs::surveyed_by_name_max.is_exceeded_by(nodes.size())) nodes.clear();
   const bool is_position = what == ticket::question::position;
   const std::string_view payload = what == ticket::question::report  ? question
                                    : what == ticket::question::epoch ? epoch_question

@@ -6,6 +6,7 @@
 
 #include "base/deadline.hpp"
 #include "node/diagnosis/pending_changes.hpp"
+#include "node/knobs.hpp"
 #include "node/mutant.hpp"
 
 namespace artillery::detail {
@@ -14,8 +15,6 @@ namespace {
 
 constexpr duration size_request_interval = std::chrono::seconds{1};
 constexpr duration size_write_max = std::chrono::minutes{1};
-/// A resize is refused for a lack of nodes only after this many rounds, unless all members have answered.
-constexpr std::size_t resize_rounds_max = 3;
 
 /// Returns what the head or this node still waits for.
 std::string explain_unsettled(const peer_reports& answers, const node_step& step) {
@@ -115,7 +114,7 @@ void resize_procedure::check(open_call& one, node_step& step) {
   const resize_verdict verdict = judge_resize(one.asked, *answers, step);
   if (verdict.error) {
     one.result.reason = verdict.reason;
-    if (answers->size() > others.size() || ++one.rounds == resize_rounds_max)
+    if (answers->size() > others.size() || knobs::resize_rounds_max.is_reached_by(++one.rounds))
       end(one, verdict.error, verdict.reason, step);
     return;
   }

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "node/knobs.hpp"
 #include "node/mutant.hpp"
 #include "node/procedures/staying_replicas.hpp"
 
@@ -12,8 +13,6 @@ namespace artillery::detail {
 namespace {
 
 constexpr duration shrink_step_timeout = std::chrono::seconds{1};
-/// Time for which the head waits for an absent node that it must keep.
-constexpr duration kept_absence_max = std::chrono::seconds{10};
 /// Time without a new view before a resize ends. The tail may have proposed a learner for the former size.
 constexpr duration trim_delay = std::chrono::milliseconds{150};
 
@@ -71,7 +70,8 @@ std::string shrink_procedure::find_obstacle(const peer_reports& answers, const n
   if (std::cmp_less_equal(2 * voters, chain.voters.size())) return "waiting for a majority of the voters";
   for (const node_id& each : step.known_size.keep) {
     if (lists_node(chain.replicas, each) || std::ranges::count(chain.kept_out, each) != 0) continue;
-    if (step.lives.is_present(each) || step.now < attempt_.since + kept_absence_max)
+    const bool is_overdue = step.now >= attempt_.since + knobs::kept_absence_max.value();
+    if (step.lives.is_present(each) || !knobs::kept_absence_max.reached_if(is_overdue))
       return "waiting until " + step.lives.name_of(each) + ", which must stay, is a replica";
   }
   return {};

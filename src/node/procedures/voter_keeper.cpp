@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "node/knobs.hpp"
 #include "node/mutant.hpp"
 
 namespace artillery::detail {
@@ -12,7 +13,6 @@ namespace {
 
 /// Backoff after a failed hand-over. The next attempt prefers another successor.
 constexpr duration hand_over_pause_min = std::chrono::milliseconds{250};
-constexpr duration hand_over_pause_max = std::chrono::seconds{8};
 /// No event reports that a vote can be written again.
 constexpr duration own_vote_check_interval = std::chrono::seconds{1};
 
@@ -113,7 +113,9 @@ void voter_keeper::hand_over(const planned_voters& plan, const voter_roll& roll,
 void voter_keeper::end_hand_over(std::error_code error, node_step& step) {
   const bool has_failed = error && error != errc::stale_epoch && error != errc::already_running;
   last_error_ = has_failed ? error : std::error_code{};
-  pause_ = has_failed ? std::clamp(2 * pause_, hand_over_pause_min, hand_over_pause_max) : hand_over_pause_min;
+  const duration pause_max = knobs::hand_over_pause_max.value();
+  pause_ = has_failed ? std::clamp(2 * pause_, hand_over_pause_min, pause_max) : hand_over_pause_min;
+  knobs::hand_over_pause_max.reached_if(pause_ == pause_max);
   retry_at_ = step.now + pause_;
   const std::vector<replication::member> proposed = std::exchange(proposed_, std::nullopt).value();
   if (!error) failed_.clear();

@@ -7,6 +7,7 @@
 #include "base/codec/crc32c.hpp"
 #include "base/codec/wire.hpp"
 #include "base/state_hash.hpp"
+#include "replication/client/knobs.hpp"
 #include "replication/model/log_window.hpp"
 #include "replication/mutant.hpp"
 #include "replication/wire/put_series.hpp"
@@ -86,7 +87,7 @@ void client_core::read(request_id request, const bytes& key, const consistency& 
                        const session_token& after, std::optional<time_point> deadline, time_point now,
                        client_effects& out) {
   if (key.empty() || key.size() > key_size_max) return out.answer(request, errc::invalid_argument, read_result{});
-  if (requests_.queued() >= config_.queue_max) return out.answer(request, errc::would_overflow, read_result{});
+  if (is_queue_full()) return out.answer(request, errc::would_overflow, read_result{});
   client_request& op = requests_.add(request, request_queue::kind::read);
   op.object = key;
   op.level = level;
@@ -102,7 +103,7 @@ void client_core::write(request_id request, const replication::write& what, std:
     return out.answer(request, errc::invalid_argument, write_result{});
   }
   if (is_too_large(what)) return out.answer(request, errc::too_large, write_result{});
-  if (requests_.queued() >= config_.queue_max) return out.answer(request, errc::would_overflow, write_result{});
+  if (is_queue_full()) return out.answer(request, errc::would_overflow, write_result{});
   client_request& op = requests_.add(request, request_queue::kind::write);
   op.object = what.key;
   op.what = what;
@@ -116,7 +117,7 @@ void client_core::query(request_id request, const replication::query& asked, con
                         const routing& where, const session_token& after, std::optional<time_point> deadline,
                         time_point now, client_effects& out) {
   if (const std::error_code error = check_query(asked).error) return out.answer(request, error, read_result{});
-  if (requests_.queued() >= config_.queue_max) return out.answer(request, errc::would_overflow, read_result{});
+  if (is_queue_full()) return out.answer(request, errc::would_overflow, read_result{});
   const bool is_poll = asked.what == replication::query::kind::changes;
   client_request& op = requests_.add(request, is_poll ? request_queue::kind::poll : request_queue::kind::read);
   op.is_encoded = true;
@@ -132,7 +133,7 @@ void client_core::query(request_id request, const replication::query& asked, con
 
 void client_core::execute(request_id request, bytes plan, acknowledgement ack, std::optional<time_point> deadline,
                           time_point now, client_effects& out) {
-  if (requests_.queued() >= config_.queue_max) return out.answer(request, errc::would_overflow, write_result{});
+  if (is_queue_full()) return out.answer(request, errc::would_overflow, write_result{});
   client_request& op = requests_.add(request, request_queue::kind::write);
   op.is_encoded = true;
   op.ack = ack;
@@ -336,7 +337,8 @@ bool client_core::is_too_large(const replication::write& what) const noexcept {
 std::uint64_t client_core::writes_at_once() const noexcept {
   const client_peer* const to = writer();
   const std::uint64_t results = to == nullptr ? 0 : to->stream.settings.results_per_session_max;
-  return results == 0 ? config_.writes_in_flight_max : std::min<std::uint64_t>(config_.writes_in_flight_max, results);
+  const std::uint64_t most = knobs::writes_in_flight_max.value(config_.writes_in_flight_max);
+  return results == 0 ? most : std::min(most, results);
 }
 
 // --- view ---
@@ -404,6 +406,10 @@ void client_core::pump(time_point now, client_effects& out) {
   if (requests_.has_unsent() || requests_.has_queued_writes()) pump_writes(now, out);
 }
 
+bool client_core::is_queue_full() const {
+  return knobs::queue_max.is_reached_by(requests_.queued(), config_.queue_max);
+}
+
 void client_core::pump_reads(time_point now, client_effects& out) {
   if (!peers_.has_view()) return;
   while (client_request* const op = requests_.start_read(config_.reads_in_flight_max)) send_read(*op, now, out);
@@ -417,7 +423,7 @@ void client_core::pump_writes(time_point now, client_effects& out) {
     client_request* const op = requests_.first_write();
     if (op == nullptr) continue;
     fit_series(*op, writer()->stream.settings.results_per_session_max);
-    if (!session_.has_room(*op, writes_at_once())) return;
+    if (knobs::writes_in_flight_max.reached_if(!session_.has_room(*op, writes_at_once()))) return;
     if (!op->suits(writer()->stream.version)) {
       refuse_unsupported(*op, writer()->node, out);
       continue;

@@ -134,6 +134,7 @@ private:
   void peers_changed(std::vector<client_peer> before, time_point now, client_effects& out);
 
   void pump(time_point now, client_effects& out);
+  [[nodiscard]] bool is_queue_full() const;
   void pump_reads(time_point now, client_effects& out);
   void pump_writes(time_point now, client_effects& out);
   void unpark(time_point now, client_effects& out);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/assert.hpp"
+#include "replication/client/knobs.hpp"
 
 namespace artillery::replication {
 namespace {
@@ -57,7 +58,8 @@ void request_queue::tidy(std::deque<request_id>& queue, bool of_reads) {
 // --- limits ---
 
 client_request* request_queue::start_read(std::size_t in_flight_max) {
-  while (!read_queue_.empty() && reads_in_flight_ < in_flight_max + polls_) {
+  while (!read_queue_.empty() && !knobs::reads_in_flight_max.reached_if(
+                                     reads_in_flight_ >= knobs::reads_in_flight_max.value(in_flight_max) + polls_)) {
     client_request* op = operations_.find(read_queue_.front());
     read_queue_.pop_front();
     if (op == nullptr || op->state != request_phase::queued) continue;
@@ -84,7 +86,9 @@ void request_queue::start_write(client_request& op) {
 }
 
 bool request_queue::has_room(const client_request& op, std::size_t bytes_max) const noexcept {
-  return write_bytes_in_flight_ == 0 || write_bytes_in_flight_ + weight_of(op.what) <= bytes_max;
+  const bool fits = write_bytes_in_flight_ == 0 ||
+                    write_bytes_in_flight_ + weight_of(op.what) <= knobs::write_bytes_in_flight_max.value(bytes_max);
+  return !knobs::write_bytes_in_flight_max.reached_if(!fits);
 }
 
 client_request* request_queue::take_unsent(std::size_t bytes_max) {
