@@ -87,7 +87,7 @@ public:
   /// Returns the program on a host, for inspection. Returns a null pointer while the host is down. To send input to the
   /// program, use `call`.
   [[nodiscard]] program* running(host which) noexcept;
-  /// Returns the endpoint with which the host was added.
+  /// Returns the endpoint of the host.
   [[nodiscard]] const endpoint& at(host which) const noexcept;
   /// Returns the number of hosts, including those that are down.
   [[nodiscard]] std::size_t hosts() const noexcept;
@@ -144,7 +144,10 @@ public:
   /// Makes the host's clock run faster by `ppm` parts per million from now on, or slower if `ppm` is negative. The
   /// clock never jumps. Throws `std::logic_error` if `ppm` is above 100,000 or below -100,000.
   void set_clock_drift(host which, std::int32_t ppm);
-  /// Returns the current time of the host's clock. The result equals `now()` until the clock starts to drift.
+  /// Stops the host's clock for the time `length`. The clock never makes up for that time. Together with `suspend`,
+  /// this simulates a paused virtual machine.
+  void stop_clock(host which, duration length);
+  /// Returns the current time of the host's clock. The result equals `now()` until the clock drifts or stops.
   [[nodiscard]] time_point local_time(host which) const noexcept;
   /// Returns the time of day on the host. The time of day advances with the host's clock, but can jump: see
   /// `step_wall_clock`.
@@ -182,6 +185,10 @@ public:
   void clog(host from, host to) { hold(from, to); }
   /// Deprecated name of `release`.
   void unclog(host from, host to) { release(from, to); }
+  /// Exchanges the endpoints of two hosts, while their programs keep running. To give one host a new address, add a
+  /// second one that stays down. Their open streams deliver nothing more, and both ends learn of that only after the
+  /// time `streams_break_after`.
+  void swap_addresses(host one, host other, duration streams_break_after);
   /// Sets the faults of all links without individual faults.
   void set_faults(const link_faults& faults);
   /// Sets the individual faults of one link, in one direction.

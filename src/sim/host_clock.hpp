@@ -1,12 +1,13 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 
 #include "artillery/clock.hpp"
 
 namespace artillery::sim {
 
-/// A host's clock. It shows the true time until it starts to drift. It never jumps or stops.
+/// A host's clock. It shows the true time until it drifts or stops. It never jumps.
 class host_clock {
 public:
   [[nodiscard]] time_point local(time_point true_time) const noexcept {
@@ -19,9 +20,16 @@ public:
   /// From `true_now` on, the clock gains `ppm` millionths.
   void drift(std::int32_t ppm, time_point true_now) noexcept {
     base_local_ = local(true_now);
-    base_true_ = true_now;
+    base_true_ = std::max(base_true_, true_now);
     ppm_ = ppm;
     is_true_ = ppm == 0 && base_local_ == base_true_;
+  }
+  /// The clock stands still for `length`, or until an earlier stop ends.
+  void stop(time_point true_now, duration length) noexcept {
+    base_local_ = local(true_now);
+    base_true_ = std::max(base_true_, true_now + length);
+    stopped_until_ = base_true_;
+    is_true_ = false;
   }
 
 private:
@@ -30,6 +38,7 @@ private:
   static constexpr duration never = std::chrono::hours{24 * 365 * 100};
 
   [[nodiscard]] time_point drifted(time_point true_time) const noexcept {
+    if (true_time < stopped_until_) return base_local_;
     const std::int64_t elapsed = (true_time - base_true_).count();
     // Calculated in two parts, since the whole product would overflow after some months.
     const std::int64_t gained = elapsed / million * ppm_ + elapsed % million * ppm_ / million;
@@ -51,6 +60,7 @@ private:
   std::int32_t ppm_ = 0;
   time_point base_true_{};
   time_point base_local_{};
+  time_point stopped_until_ = time_point::min();
 };
 
 }  // namespace artillery::sim

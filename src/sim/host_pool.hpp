@@ -77,6 +77,7 @@ public:
   void exhaust_descriptors(host which);
   void free_descriptors(host which);
   void set_clock_drift(host which, std::int32_t ppm);
+  void stop_clock(host which, duration length) { hosts_[which].clock.stop(time_.now(), length); }
   void set_disk(host which, const std::vector<bytes>& records);
   void set_disk_faults(const disk_faults& faults) { disk_faults_ = faults; }
   void set_disk_faults(host which, const disk_faults& faults) { hosts_[which].own_disk_faults = faults; }

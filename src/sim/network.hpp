@@ -27,6 +27,7 @@ public:
   void heal() noexcept;
   [[nodiscard]] bool is_cut(host from, host to) const noexcept { return (bits(from, to) & is_cut_bit) != 0; }
   [[nodiscard]] bool is_held(host from, host to) const noexcept { return (bits(from, to) & is_held_bit) != 0; }
+  [[nodiscard]] const link_faults& usual_faults() const noexcept { return faults_; }
   [[nodiscard]] const link_faults& of(host from, host to) const noexcept {
     if ((bits(from, to) & has_own_faults_bit) == 0) return faults_;
     return own_faults_.find({from, to})->second;

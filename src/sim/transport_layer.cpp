@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <stdexcept>
+#include <utility>
 
 namespace artillery::sim {
 namespace {
@@ -45,7 +46,43 @@ void transport_layer::next_life(host which, bool goes_dark) noexcept {
   if (goes_dark) hosts_[which].port = port_state::dark;
 }
 
+void transport_layer::swap_addresses(host one, host other, duration streams_break_after) {
+  std::swap(hosts_[one].at, hosts_[other].at);
+  for (const host each : {one, other}) {
+    by_endpoint_[hosts_[each].at] = each;
+    strand_streams(each, streams_break_after);
+  }
+}
+
+/// No packet of these streams finds its way any more, not even one that would end them.
+void transport_layer::strand_streams(host which, duration break_after) {
+  const auto strand = [&](host at, std::uint64_t number, stream_end& end) {
+    if (std::exchange(end.over, true)) return;
+    end.backlog.reset();
+    end.gives_up.reset();
+    tell(at, number, end.peer_endpoint, link_state::down, time_.now() + break_after);
+  };
+  for (auto& [number, end] : hosts_[which].streams) {
+    strand(which, number, end);
+    host_sockets& peer = hosts_[end.peer];
+    const auto other = peer.streams.find(end.peer_number);
+    if (peer.life == end.peer_life && other != peer.streams.end()) strand(end.peer, other->first, other->second);
+  }
+}
+
 // --- links and datagrams ---
+
+void transport_layer::set_faults(const link_faults& faults) {
+  const bool was_narrow = network_.usual_faults().stream_frame_max != 0;
+  network_.set_faults(faults);
+  for (host from = 0; was_narrow && from < hosts_.size(); ++from) release_stalled(from);
+}
+
+void transport_layer::set_faults(host from, host to, const link_faults& faults) {
+  const bool was_narrow = network_.of(from, to).stream_frame_max != 0;
+  network_.set_faults(from, to, faults);
+  if (was_narrow) release_stalled(from);
+}
 
 /// Schedules the arrival of everything that comes from another host. A held link keeps it back.
 void transport_layer::post(host from, host to, time_point when, event what) {
@@ -160,6 +197,7 @@ void transport_layer::open_stream(host from, std::uint64_t number, const endpoin
   const duration patience = std::min(stream_timeout_, connect_timeout_max);
   if (acceptor.port == port_state::dark || network_.is_cut(from, target) || network_.is_cut(target, from))
     return fail_after(patience);
+  if (network_.of(from, target).blocks_new_streams) return fail_after(patience);
   const duration there = network_.delay(from, target);
   const duration back = network_.delay(target, from);
   if (acceptor.port == port_state::refuses) return fail_after(there + back);
@@ -197,7 +235,8 @@ void transport_layer::send_frame(host from, std::uint64_t number, bytes message)
   if (network_.resets(from, end.peer) || message.size() > stream_limits_.frame_size_max) {
     return break_stream(from, number);
   }
-  if (end.backlog || network_.is_cut(from, end.peer) || network_.of(from, end.peer).stream_bytes_per_ms != 0) {
+  if (end.backlog || network_.is_cut(from, end.peer) || network_.of(from, end.peer).stream_bytes_per_ms != 0 ||
+      is_too_long(from, end.peer, message)) {
     return enqueue(from, number, end, std::move(message));
   }
   if (stalls_at(from, number, end)) return;
@@ -224,6 +263,11 @@ bool transport_layer::stalls_at(host from, std::uint64_t number, stream_end& end
   }
   if (is_cut || network_.is_held(from, end.peer)) await_answer(from, number, end, stream_timeout_);
   return is_cut;
+}
+
+bool transport_layer::is_too_long(host from, host to, const bytes& frame) const noexcept {
+  const std::size_t most = network_.of(from, to).stream_frame_max;
+  return most != 0 && frame.size() > most;
 }
 
 void transport_layer::await_answer(host from, std::uint64_t number, stream_end& end, duration wait) {
@@ -264,10 +308,13 @@ void transport_layer::close_stream(host from, std::uint64_t number) {
   stream_end& end = found->second;
   // Behind a cut, neither the end of the stream nor the frames before it arrive. The other side detects the end by a
   // timeout.
-  const bool stuck = network_.is_cut(from, end.peer);
+  bool stuck = network_.is_cut(from, end.peer);
   if (!stuck && end.backlog) {
     // The program here has closed the stream. So it needs no reports of how fast the link takes the frames.
-    for (bytes& frame : end.backlog->frames) transmit(from, end, std::move(frame));
+    for (bytes& frame : end.backlog->frames) {
+      stuck = stuck || is_too_long(from, end.peer, frame);
+      if (!stuck) transmit(from, end, std::move(frame));
+    }
   }
   send_end(from, end, stuck ? stream_timeout_ : duration::zero());
   hosts_[from].streams.erase(found);
@@ -315,8 +362,13 @@ void transport_layer::enqueue(host from, std::uint64_t number, stream_end& end, 
 void transport_layer::drain(host from, std::uint64_t number, stream_end& end) {
   stream_backlog& waiting = *end.backlog;
   const std::uint64_t rate = network_.of(from, end.peer).stream_bytes_per_ms;
-  const bool stalls = !waiting.frames.empty() && stalls_at(from, number, end);
+  bool stalls = !waiting.frames.empty() && stalls_at(from, number, end);
   while (!stalls && !waiting.frames.empty() && waiting.way_is_free_from <= time_.now()) {
+    stalls = is_too_long(from, end.peer, waiting.frames.front());
+    if (stalls) {
+      await_answer(from, number, end, stream_timeout_);
+      break;
+    }
     bytes frame = std::move(waiting.frames.front());
     waiting.frames.pop_front();
     waiting.size -= frame.size();
@@ -364,6 +416,7 @@ void transport_layer::announce_parts(host from, const stream_end& end, duration 
 void transport_layer::release_stalled(host from) {
   for (auto& [number, end] : hosts_[from].streams) {
     if (!end.backlog || end.backlog->frames.empty() || end.over || network_.is_cut(from, end.peer)) continue;
+    if (is_too_long(from, end.peer, end.backlog->frames.front())) continue;
     end.gives_up.reset();
     if (!end.backlog->is_draining) drain(from, number, end);
   }

@@ -72,6 +72,9 @@ public:
   void continue_draining(host from, std::uint64_t number);
 
   [[nodiscard]] sim::network& network() noexcept { return network_; }
+  void set_faults(const link_faults& faults);
+  void set_faults(host from, host to, const link_faults& faults);
+  void swap_addresses(host one, host other, duration streams_break_after);
   void set_stream_timeout(duration timeout) noexcept { stream_timeout_ = timeout; }
   void set_stream_limits(const stream_limits& limits) noexcept { stream_limits_ = limits; }
   /// Ends the hold of a link, and schedules what it kept back.
@@ -103,6 +106,8 @@ private:
   void send_end(host from, stream_end& end, duration extra);
   void break_stream(host from, std::uint64_t number);
   [[nodiscard]] bool stalls_at(host from, std::uint64_t number, stream_end& end);
+  [[nodiscard]] bool is_too_long(host from, host to, const bytes& frame) const noexcept;
+  void strand_streams(host which, duration break_after);
   void await_answer(host from, std::uint64_t number, stream_end& end, duration wait);
   void enqueue(host from, std::uint64_t number, stream_end& end, bytes message);
   void drain(host from, std::uint64_t number, stream_end& end);

@@ -98,6 +98,9 @@ void world::free_descriptors(host which) {
 void world::set_clock_drift(host which, std::int32_t ppm) {
   state_->hosts.set_clock_drift(which, ppm);
 }
+void world::stop_clock(host which, duration length) {
+  state_->hosts.stop_clock(which, length);
+}
 time_point world::local_time(host which) const noexcept {
   return state_->hosts[which].clock.local(now());
 }
@@ -159,11 +162,15 @@ void world::heal() {
   state_->transport.heal();
 }
 
+void world::swap_addresses(host one, host other, duration streams_break_after) {
+  state_->transport.swap_addresses(one, other, streams_break_after);
+}
+
 void world::set_faults(const link_faults& faults) {
-  state_->transport.network().set_faults(faults);
+  state_->transport.set_faults(faults);
 }
 void world::set_faults(host from, host to, const link_faults& faults) {
-  state_->transport.network().set_faults(from, to, faults);
+  state_->transport.set_faults(from, to, faults);
 }
 void world::set_stream_timeout(duration timeout) {
   state_->transport.set_stream_timeout(timeout);

@@ -329,3 +329,17 @@ TEST_CASE("a run with clock, suspend, disk and crash faults is reproducible from
   REQUIRE(run(1) == run(1));
   REQUIRE(run(1) != run(2));
 }
+
+TEST_CASE("a stopped clock delays its timers, and never makes up for the time", "[sim][clock]") {
+  pair_of_hosts t;
+  const time_point start = t.world.now();
+  t.set_timer(t.a, 1s);
+  t.world.stop_clock(t.a, 5s);
+  t.world.run_for(3s);
+  CHECK(t.world.local_time(t.a) == start);
+  t.world.run_for(2999ms);
+  CHECK(t.at(t.a).expiries == 0);
+  t.world.run_for(1ms);
+  CHECK(t.at(t.a).expiries == 1);
+  CHECK(t.world.local_time(t.a) == t.world.now() - 5s);
+}

@@ -222,3 +222,53 @@ TEST_CASE("enabling duplication and reordering does not change which datagrams a
   REQUIRE(plain.size() < 180);
   REQUIRE(losses({.loss = 300, .duplication = 500, .reorder = 500}) == plain);
 }
+
+TEST_CASE("a frame that is too long for its path stalls its stream until the path is repaired", "[sim][mtu]") {
+  pair_of_hosts t;
+  t.open(t.a, 1, t.b);
+  t.world.set_faults(t.a, t.b, {.stream_frame_max = 5});
+  for (const char* each : {"short", "too long", "later"}) t.say_on(t.a, 1, each);
+  t.world.run_for(2s);
+  REQUIRE(t.at(t.b).received == std::vector<std::string>{"short"});
+  SECTION("the path is repaired") {
+    t.world.set_faults(t.a, t.b, {});
+    t.world.run_for(60s);
+    CHECK(t.at(t.b).received == std::vector<std::string>{"short", "too long", "later"});
+    CHECK(t.at(t.a).links.back().second == link_state::up);
+  }
+  SECTION("it stays narrow") {
+    t.world.run_for(60s);
+    CHECK(t.at(t.b).received == std::vector<std::string>{"short"});
+    CHECK(t.at(t.a).links.back().second == link_state::down);
+  }
+}
+
+TEST_CASE("a firewall blocks new streams to a host, but not those that the host opens", "[sim][firewall]") {
+  pair_of_hosts t;
+  t.world.set_faults(t.a, t.b, {.blocks_new_streams = true});
+  t.open(t.a, 1, t.b);
+  t.open(t.b, 1, t.a);
+  t.world.run_for(5s);
+  t.say_on(t.b, 1, "ping");
+  t.world.run_for(1s);
+  CHECK(t.at(t.a).links.back() == std::pair{connection::stream(1, address(2)), link_state::down});
+  CHECK(t.at(t.b).received == std::vector<std::string>{"pong"});
+}
+
+TEST_CASE("after a change of address, datagrams reach the new one, and open streams are silent", "[sim][address]") {
+  pair_of_hosts t;
+  const sim::host unused = t.world.add(address(3), std::make_unique<recorder>());
+  t.world.power_off(unused);
+  t.open(t.a, 1, t.b);
+  t.world.run_for(1s);
+  t.world.swap_addresses(t.b, unused, 15min);
+  REQUIRE(t.world.at(t.b) == address(3));
+  t.say_on(t.a, 1, "lost");
+  t.say(t.a, t.b, "found");
+  t.world.run_for(14min);
+  CHECK(t.at(t.b).received == std::vector<std::string>{"found"});
+  CHECK(t.at(t.a).links.back().second == link_state::up);
+  t.world.run_for(2min);
+  CHECK(t.at(t.a).links.back().second == link_state::down);
+  CHECK(t.at(t.b).links.back().second == link_state::down);
+}

@@ -36,6 +36,12 @@ struct link_faults {
   /// call of `program::transfer` for each part of a long frame. If false (default), a frame arrives without this delay,
   /// and only later frames wait.
   bool stream_frames_take_time = false;
+  /// Longest stream frame that passes, in bytes, as on a path with a wrong MTU. A longer one stalls its stream like a
+  /// blocked link, until the faults change. 0 (default) means unlimited. For datagrams, see `datagram_max`.
+  std::size_t stream_frame_max = 0;
+  /// If true, attempts to open a stream in this direction get no answer, as with a firewall at the receiver. Streams
+  /// that the receiver opens work in both directions.
+  bool blocks_new_streams = false;
 };
 
 /// Limits of a stream's send queue, as in Artillery's real transport. Above `queue_bytes_high` bytes, the sender's link

@@ -90,6 +90,14 @@ void client_program::call_log(request_id request, const node_id& from, const end
   sink effects{out, *this};
   core_.call_log(request, from, to, std::move(payload), now, effects);
 }
+void client_program::cancel(request_id request, time_point now, network_effects& out) {
+  sink effects{out, *this};
+  core_.cancel(request, now, effects);
+}
+void client_program::stop(time_point now, network_effects& out) {
+  sink effects{out, *this};
+  core_.stop(now, effects);
+}
 void client_program::change_contacts(std::vector<endpoint> contacts, time_point now, network_effects& out) {
   sink effects{out, *this};
   core_.change_contacts(std::move(contacts), now, effects);

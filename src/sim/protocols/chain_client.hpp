@@ -44,6 +44,9 @@ public:
                network_effects& out);
   void call_log(replication::request_id request, const node_id& from, const endpoint& to, bytes payload, time_point now,
                 network_effects& out);
+  void cancel(replication::request_id request, time_point now, network_effects& out);
+  /// Gives up all calls, and ends the session. No input may follow.
+  void stop(time_point now, network_effects& out);
   void change_contacts(std::vector<endpoint> contacts, time_point now, network_effects& out);
   void stay_with_chain(std::uint64_t epoch) noexcept { core_.stay_with_chain(epoch); }
 

@@ -177,7 +177,12 @@ void replica_program::restore(time_point now, network_effects& out) {
   const bool has_no_log = found.base.seq == 0 && found.records.empty();
   step(now, out, [&](const step_context& at) {
     if (callers_.disk->was_used()) {
+      // The driver passes a long log in parts.
+      const auto middle = found.records.begin() + std::ssize(found.records) / 2;
+      std::vector<record> later{std::make_move_iterator(middle), std::make_move_iterator(found.records.end())};
+      found.records.erase(middle, found.records.end());
       core_.restore(std::move(found), at);
+      core_.restore_records(std::move(later), at);
       core_.end_restore(at);
     }
     if (engine_ && has_no_log) core_.found_in_engine(callers_.disk->engine()->last_applied());
@@ -548,6 +553,12 @@ void replica_program::back_up(replica_backup::completed done, time_point now, ne
   std::error_code error;
   step(now, out, [&](const step_context& at) { error = core_.begin_backup(at); });
   if (error) return backup_.reset();
+  after_input(now, out);
+}
+
+void replica_program::cancel_backup(time_point now, network_effects& out) {
+  if (!backup_) return;
+  step(now, out, [this](const step_context& at) { core_.end_backup(errc::timed_out, at); });
   after_input(now, out);
 }
 

@@ -122,6 +122,7 @@ public:
 
   /// Begins a backup, unless one is in progress. `done` is called if it is completed.
   void back_up(replica_backup::completed done, time_point now, network_effects& out);
+  void cancel_backup(time_point now, network_effects& out);
 
   [[nodiscard]] const replication::core& core() const noexcept { return core_; }
   [[nodiscard]] const chain_store& objects() const noexcept { return *objects_; }

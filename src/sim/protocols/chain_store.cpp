@@ -9,6 +9,14 @@ namespace artillery::sim {
 
 using replication::stored;
 
+namespace {
+
+std::size_t payload_of(std::string_view key, const stored& version) noexcept {
+  return key.size() + (version.value ? version.value->size() : 0);
+}
+
+}  // namespace
+
 stored chain_store::fetch(std::string_view key) const {
   const auto found = objects_.find(key);
   return found == objects_.end() ? stored{} : found->second.back();
@@ -48,10 +56,12 @@ void chain_store::clear() {
   deadlines_.clear();
   journal_.clear();
   versions_ = 0;
+  payload_bytes_ = 0;
 }
 
 void chain_store::apply(std::string_view key, const stored& written) {
   ++versions_;
+  payload_bytes_ += payload_of(key, written);
   objects_[std::string{key}].push_back(written);
   journal_.push_back({std::string{key}, written.version, !written.value,
                       written.value ? std::string{written.value->text()} : std::string{}});
@@ -67,9 +77,11 @@ void chain_store::commit(std::string_view key, std::uint64_t seq) {
   if (newest_committed == versions.rend()) return;
   const auto newest = std::prev(newest_committed.base());
   versions_ -= static_cast<std::size_t>(newest - versions.begin());
+  for (auto each = versions.begin(); each != newest; ++each) payload_bytes_ -= payload_of(key, *each);
   versions.erase(versions.begin(), newest);
   if (versions.size() > 1 || versions.front().value) return;
   --versions_;
+  payload_bytes_ -= key.size();
   objects_.erase(found);
 }
 
@@ -102,14 +114,6 @@ chain_store::found_version chain_store::find(std::string_view key, std::uint64_t
   const auto found = deadlines_.find(key);
   const bool has_deadline = found != deadlines_.end() && found->second.contains(object.version.seq);
   return {object.version, object.value.has_value(), has_deadline ? found->second.at(object.version.seq) : duration{0}};
-}
-
-std::size_t chain_store::payload_bytes() const noexcept {
-  std::size_t sum = 0;
-  for (const auto& [key, kept] : objects_) {
-    for (const replication::stored& each : kept) sum += key.size() + (each.value ? each.value->size() : 0);
-  }
-  return sum;
 }
 
 bool chain_store::same_as(const chain_store& other) const {

@@ -37,7 +37,7 @@ public:
   found_version write(const new_version& next, bool commits) override;
   void commit_version(std::string_view key, std::uint64_t seq) override;
   [[nodiscard]] found_version find(std::string_view key, std::uint64_t watermark) const override;
-  [[nodiscard]] std::size_t payload_bytes() const noexcept override;
+  [[nodiscard]] std::size_t payload_bytes() const noexcept override { return payload_bytes_; }
 
   [[nodiscard]] const journal& applied() const noexcept { return journal_; }
   /// Number of calls of `commit`.
@@ -54,6 +54,7 @@ private:
   std::size_t parts_ = 1;
   journal journal_;
   std::size_t versions_ = 0;
+  std::size_t payload_bytes_ = 0;
   std::uint64_t commits_ = 0;
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <variant>
 
@@ -16,6 +17,9 @@ class disk_capacity {
 public:
   static constexpr std::uint64_t unit = 1024;
   static constexpr std::uint64_t reserve = 4 * unit;
+
+  /// If set, the log shares its disk, and this function measures it.
+  std::function<replication::disk_usage(const disk_capacity&)> measure_shared_disk;
 
   /// Sets the bytes that the log may use, without the reserve.
   void resize(std::uint64_t size) noexcept { size_ = size; }
@@ -41,13 +45,16 @@ public:
     copy_ = parts_;
   }
 
-  [[nodiscard]] std::optional<replication::disk_usage> usage() const noexcept {
+  [[nodiscard]] std::optional<replication::disk_usage> usage() const {
+    if (measure_shared_disk) return measure_shared_disk(*this);
     if (!size_) return std::nullopt;
     const std::uint64_t left = *size_ + reserve - std::min(*size_ + reserve, log_);
     const std::uint64_t kept = std::min(left, reserve);
     return replication::disk_usage{log_, copy_, left - kept, kept, left == 0, unit};
   }
   [[nodiscard]] std::uint64_t used() const noexcept { return log_; }
+  /// Size of the last complete copy, within `used`.
+  [[nodiscard]] std::uint64_t last_copy() const noexcept { return copy_; }
   [[nodiscard]] bool has_overflowed() const noexcept { return has_overflowed_; }
 
 private:

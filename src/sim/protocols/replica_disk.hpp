@@ -53,7 +53,7 @@ public:
   }
   /// Returns whether the process should copy its data to the disk now, so that earlier items can be dropped. If the
   /// disk has a size, the core decides that.
-  [[nodiscard]] bool wants_copy() const noexcept { return items_.size() >= copy_at_ && !capacity_.usage(); }
+  [[nodiscard]] bool wants_copy() const { return items_.size() >= copy_at_ && !capacity_.usage(); }
   [[nodiscard]] disk_capacity& capacity() noexcept { return capacity_; }
   /// Returns how many items of this process are durable by now.
   std::uint64_t synced(time_point now);
