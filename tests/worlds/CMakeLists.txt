@@ -72,6 +72,18 @@ artillery_world(chains
     chains/table_checks.cpp chains/table_loss.cpp chains/chain_loss.cpp chains/table_rebuild.cpp chains/cluster_growth.cpp
   LINKS artillery_chains artillery_sim_nodes)
 
+# The generator turns knobs, so it needs the cores of tests/sim/mutated, which do not exist under a sanitizer.
+if(NOT ARTILLERY_SANITIZE)
+  artillery_world(operations
+    SOURCES
+      operations/clients.cpp operations/cluster_operator.cpp operations/disaster_recovery.cpp
+      operations/expected_failures.cpp operations/faults.cpp operations/host_disk.cpp operations/key_clients.cpp
+      operations/knob_settings.cpp operations/log_clients.cpp operations/operations_world.cpp operations/peer_traffic.cpp
+      operations/plan.cpp operations/progress_checks.cpp operations/promises.cpp operations/rare_calls.cpp
+      operations/site.cpp operations/verdicts.cpp
+    LINKS artillery_mutated_chains)
+endif()
+
 artillery_world(explore
   SOURCES
     explorer/explore_answers.cpp explorer/explore_chain.cpp explorer/explore_chain_monitor.cpp

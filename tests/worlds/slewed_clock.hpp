@@ -25,6 +25,7 @@ struct slewed_clock {
   static constexpr duration phase = std::chrono::seconds{12};
 
   std::int32_t ppm = 0;
+  duration lost{};  ///< while its machine was paused; only without slew
 
   [[nodiscard]] std::int32_t ppm_at(time_point true_time) const noexcept {
     return true_time < cycle_of(true_time) + phase ? ppm : -ppm;
@@ -33,11 +34,12 @@ struct slewed_clock {
     host_clock clock;
     clock.drift(ppm, cycle_of(true_time));
     if (true_time - cycle_of(true_time) > phase) clock.drift(-ppm, cycle_of(true_time) + phase);
-    return clock.local(true_time);
+    return clock.local(true_time) - lost;
   }
   /// Returns the true time at which the clock reaches `local_time`.
   [[nodiscard]] time_point true_at(time_point local_time) const noexcept {
-    if (ppm == 0 || local_time == time_point::max()) return local_time;
+    if (local_time == time_point::max()) return local_time;
+    if (ppm == 0) return local_time + lost;
     host_clock clock;
     clock.drift(ppm, cycle_of(local_time));
     if (const time_point turn = cycle_of(local_time) + phase; local_time > clock.local(turn)) clock.drift(-ppm, turn);

@@ -6,7 +6,7 @@ check_parts=(
   "demo           ./dev demo"
   "test           ./dev test: the fast tier"
   "system         the system tier: installed package, released programs and data, networks, guides, crashes, six cells of guarantees"
-  "seeds          the first sixth of the simulator's fixed seeds, and the runs that failed once"
+  "seeds          the first sixth of the simulator's fixed seeds, a short run of the generator, and its expected failures"
   "format         ./dev format --check"
   "lint           ./dev lint"
   "sanitizers     the short form of asan and tsan: the decoders, and whole nodes that start, work and end"
@@ -111,12 +111,14 @@ declare -A compared_seeds=([membership]=100 [chain]=100 [discovery]=100 [relays]
 mutant_seeds_max=5000
 
 simulator=tests/sim/command/artillery_simulator
+simulator_with_knobs=tests/sim/command/artillery_mutants
 
 check_seeds() {
   local kind status=0
-  ./dev build quick artillery_simulator
+  ./dev build quick artillery_simulator artillery_mutants
   for kind in "${sim_kinds[@]}"; do "build/quick/$simulator" "$kind" --first 1 --seeds $((fixed_seeds[$kind] / 6)) || status=1; done
-  "build/quick/$simulator" corpus || status=1
+  "build/quick/$simulator_with_knobs" operations --seeds 30 || status=1
+  "build/quick/$simulator_with_knobs" expected || status=1
   return "$status"
 }
 
@@ -124,23 +126,25 @@ check_node_mutants() {
   local kind status=0
   ./dev build quick artillery_mutants
   for kind in nodes maps chains; do
-    build/quick/tests/sim/command/artillery_mutants mutants "$kind" --seeds-max "$mutant_seeds_max" || status=1
+    "build/quick/$simulator_with_knobs" mutants "$kind" --seeds-max "$mutant_seeds_max" || status=1
   done
-  build/quick/tests/sim/command/artillery_mutants mutants views --mutant lease_ignores_slew --seeds-max 30 || status=1
+  "build/quick/$simulator_with_knobs" mutants views --mutant lease_ignores_slew --seeds-max 30 || status=1
   return "$status"
 }
 
 check_more_seeds() {
   local kind status=0 first=$((1000000 + RANDOM * 32768 + RANDOM))
   for kind in "${sim_kinds[@]}"; do ./dev sim "$kind" --first 1 --seeds "${fixed_seeds[$kind]}" || status=1; done
+  ./dev sim operations --seeds 1000 || status=1
   echo "fresh seeds from $first on"
   for kind in "${sim_kinds[@]}"; do ./dev sim "$kind" --first "$first" --seeds "${fresh_seeds[$kind]}" || status=1; done
+  ./dev sim operations --first "$first" --seeds 250 || status=1
   return "$status"
 }
 
 check_mutants() {
   local kind status=0
-  for kind in "${sim_kinds[@]}"; do ./dev sim mutants "$kind" --seeds-max "$mutant_seeds_max" || status=1; done
+  for kind in "${sim_kinds[@]}" operations; do ./dev sim mutants "$kind" --seeds-max "$mutant_seeds_max" || status=1; done
   return "$status"
 }
 

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154  # ./dev sets the variables
 # ./dev sim and ./dev scenarios: the programs of the simulator. ./dev reads this file.
 
-sim_commands="chain views objects membership maps discovery relays register nodes chains shrink corpus explore scale study nightly judge mutants"
+sim_commands="chain views objects membership maps discovery relays register nodes chains operations shrink expected explore scale study nightly judge mutants"
 
 # sim_measurement <preset> <scale|study> [args…]: this function handles --plot FILE; the program handles the rest.
 sim_measurement() {
@@ -70,7 +70,8 @@ command_sim() {
       return
       ;;
   esac
-  [[ " $* " == *" --mutant "* ]] && program=command/artillery_mutants
+  # Only this build has mutants, and knobs that a seed can turn.
+  [[ " $* " =~ \ (--mutant|operations|expected)\  ]] && program=command/artillery_mutants
   build "$preset" "${program##*/}"
   without_randomized_addresses "$preset" "build/$preset/tests/sim/$program" "$@"
 }

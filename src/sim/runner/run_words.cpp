@@ -129,13 +129,6 @@ std::string words_of(const run_options& options) {
   return words;
 }
 
-std::optional<std::uint64_t> parse_hash(std::string_view text) {
-  std::uint64_t hash = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), hash, 16);
-  if (text.size() != hash_digits || error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-  return hash;
-}
-
 std::string hash_text(std::uint64_t hash) {
   std::array<char, hash_digits + 1> text{};
   std::snprintf(text.data(), text.size(), "%016llx", static_cast<unsigned long long>(hash));

@@ -31,8 +31,7 @@ namespace artillery::sim::running {
 /// The options as words of a command line, such as ` --faults loss --nodes 3`; empty if nothing is fixed.
 [[nodiscard]] std::string words_of(const run_options& options);
 
-/// Parses 16 hexadecimal digits. Returns nothing for other texts.
-[[nodiscard]] std::optional<std::uint64_t> parse_hash(std::string_view text);
+/// Returns 16 hexadecimal digits.
 [[nodiscard]] std::string hash_text(std::uint64_t hash);
 
 /// Whether no option is fixed.

@@ -10,7 +10,7 @@ endif()
 set(tool "${PROJECT_SOURCE_DIR}/tools/artillery")
 set(text "${PROJECT_SOURCE_DIR}/src/admin/text")
 add_library(artillery_simulator_command STATIC
-  arguments.cpp commands.cpp console.cpp corpus.cpp corpus_command.cpp interruption.cpp known_seeds.cpp mutant_trials.cpp
+  arguments.cpp commands.cpp console.cpp expected_command.cpp interruption.cpp known_seeds.cpp mutant_trials.cpp
   mutants_command.cpp room.cpp run_trace.cpp seed_runs.cpp seeds_command.cpp seeds_report.cpp shrink_command.cpp totals.cpp
   "${tool}/command_line/help_format.cpp" "${tool}/output/table.cpp"
   "${text}/byte_json.cpp" "${text}/notation.cpp" "${text}/printable.cpp")
@@ -50,9 +50,9 @@ if(ARTILLERY_SANITIZE)
   return()
 endif()
 
-# `./dev sim mutants`
-artillery_program(artillery_mutants SOURCES artillery_mutants.cpp mutants.cpp ${rooms}
+# `./dev sim mutants` and `./dev sim operations`
+artillery_program(artillery_mutants SOURCES artillery_mutants.cpp mutants.cpp operations_room.cpp ${rooms}
   LINKS artillery_simulator_command artillery_mutated_membership artillery_mutated_discovery artillery_mutated_chain
-    artillery_mutated_nodes artillery_mutated_chains)
-set_source_files_properties(artillery_mutants.cpp mutants.cpp PROPERTIES UNITY_GROUP rooms)
+    artillery_mutated_nodes artillery_sim_operations)
+set_source_files_properties(artillery_mutants.cpp mutants.cpp operations_room.cpp PROPERTIES UNITY_GROUP rooms)
 set_target_properties(artillery_mutants PROPERTIES EXCLUDE_FROM_ALL ON UNITY_BUILD_MODE GROUP)

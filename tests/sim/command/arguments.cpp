@@ -204,7 +204,7 @@ CLI::Option* add_room(CLI::App& app, std::string& target, const std::vector<room
 
 void add_folder(CLI::App& app, std::string& folder) {
   folder = "tests/sim/corpus";
-  app.add_option("--folder", folder, "Directory of the corpus")->type_name("PATH")->default_str(folder);
+  app.add_option("--folder", folder, "Directory with the seeds of the mutants")->type_name("PATH")->default_str(folder);
 }
 
 void add_shrink_command(CLI::App& app, const std::vector<room>& rooms, std::optional<arguments>& chosen) {
@@ -218,8 +218,8 @@ void add_shrink_command(CLI::App& app, const std::vector<room>& rooms, std::opti
   tool::add_parsed_option(*command, "--within", given->within, parse_budget, budget_allowed, "Time limit of the search")
       ->type_name("DURATION")
       ->default_str("1m");
-  command->add_flag("--keep", given->keep, "Add the result to the corpus");
-  add_folder(*command, given->folder);
+  command->add_option("--expected", given->expected, "Shrink this expected failure instead of a violation")
+      ->type_name("NAME");
   std::vector<std::string> mutants;
   for (const room& one : rooms) mutants.insert(mutants.end(), one.mutants.begin(), one.mutants.end());
   add_mutant(*command, given->mutant, mutants);
@@ -227,11 +227,11 @@ void add_shrink_command(CLI::App& app, const std::vector<room>& rooms, std::opti
   command->callback([given, &chosen] { chosen = *given; });
 }
 
-void add_corpus_command(CLI::App& app, const std::vector<room>& rooms, std::optional<arguments>& chosen) {
-  CLI::App* command = app.add_subcommand("corpus", "Repeat all runs that failed once");
-  const auto given = std::make_shared<corpus_arguments>();
-  add_room(*command, given->room, rooms, "Only this kind of simulation");
-  add_folder(*command, given->folder);
+void add_expected_command(CLI::App& app, std::optional<arguments>& chosen) {
+  CLI::App* command =
+      app.add_subcommand("expected", "List the known faults, and check that their seeds still show them");
+  const auto given = std::make_shared<expected_arguments>();
+  add_jobs(*command, given->jobs);
   command->callback([given, &chosen] { chosen = *given; });
 }
 
@@ -286,30 +286,11 @@ arguments parse_arguments(std::vector<std::string> words, const std::vector<room
   std::optional<arguments> chosen;
   for (const room& one : rooms) add_seeds_command(app, one, chosen);
   add_shrink_command(app, rooms, chosen);
-  add_corpus_command(app, rooms, chosen);
+  add_expected_command(app, chosen);
   add_mutants_command(app, rooms, chosen);
   parse(app, std::move(words));
   if (!chosen) throw tool::failure{tool::exit_code::wrong_use, "no command was chosen"};
   return std::move(*chosen);
-}
-
-seed_and_options parse_corpus_words(std::vector<std::string> words) {
-  CLI::App app{"A line of the corpus"};
-  app.set_help_flag();
-  seed_and_options line;
-  add_number<std::uint64_t>(app, "--seed", line.seed, 0, std::numeric_limits<std::uint64_t>::max(), "The seed")
-      ->required();
-  add_run_options(app, line.fixed);
-  tool::add_parsed_option(
-      app, "--draws", line.draws, [](const std::string& text) { return parse_hash(text); }, "16 hexadecimal digits",
-      "Hash of the draws when the line was added");
-  try {
-    std::reverse(words.begin(), words.end());
-    app.parse(std::move(words));
-  } catch (const CLI::ParseError& error) {
-    throw tool::failure{tool::exit_code::wrong_use, error.what()};
-  }
-  return line;
 }
 
 }  // namespace simulator

@@ -41,14 +41,12 @@ struct shrink_arguments {
   artillery::sim::run_options fixed;
   std::string mutant;
   artillery::duration within{};
-  bool keep = false;
-  std::string folder;
+  std::string expected;  ///< the name of an expected failure; empty: the first violation
 };
 
-/// `corpus [kind]`: repeats all runs that failed once.
-struct corpus_arguments {
-  std::string room;  ///< empty: all
-  std::string folder;
+/// `expected`: runs the seeds of the expected failures.
+struct expected_arguments {
+  unsigned jobs = 1;
 };
 
 /// `mutants [kind]`: shows that the checks find each mutant.
@@ -62,18 +60,9 @@ struct mutants_arguments {
   output_format format = output_format::table;
 };
 
-using arguments = std::variant<seeds_arguments, shrink_arguments, corpus_arguments, mutants_arguments>;
+using arguments = std::variant<seeds_arguments, shrink_arguments, expected_arguments, mutants_arguments>;
 
 /// Throws `tool::help_requested`, or `tool::failure` with the option, the wrong value and what is expected.
 [[nodiscard]] arguments parse_arguments(std::vector<std::string> words, const std::vector<room>& rooms);
-
-/// A line of the corpus: the seed, the fixed options, and the hash of its draws (`hash_of_draws`) when it was added.
-struct seed_and_options {
-  std::uint64_t seed = 0;
-  artillery::sim::run_options fixed;
-  std::optional<std::uint64_t> draws = {};
-};
-/// Throws `tool::failure`.
-[[nodiscard]] seed_and_options parse_corpus_words(std::vector<std::string> words);
 
 }  // namespace simulator

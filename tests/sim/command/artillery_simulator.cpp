@@ -1,5 +1,4 @@
-// `./dev sim`: runs seeds of the simulator and reports the results, shrinks failing seeds, and repeats runs that failed
-// once.
+// `./dev sim`: runs seeds of the simulator and reports the results, and shrinks failing seeds.
 #include <unistd.h>
 
 #include <iostream>

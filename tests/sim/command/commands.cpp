@@ -33,6 +33,11 @@ std::string replay_command(const std::string& room, std::uint64_t seed, const ar
   return command;
 }
 
+std::string shrink_command(const std::string& room, std::uint64_t seed, const artillery::sim::run_options& fixed,
+                           const std::string& mutant, const std::string& expected) {
+  return replay_command("shrink " + room, seed, fixed, mutant) + (expected.empty() ? "" : " --expected " + expected);
+}
+
 void plant(const room& where, const std::string& mutant) {
   if (where.mutants.empty()) return;
   const auto found = std::find(where.mutants.begin(), where.mutants.end(), mutant);

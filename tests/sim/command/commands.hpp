@@ -19,12 +19,17 @@ constexpr int unsound = 1;
 
 [[nodiscard]] int run(const seeds_arguments& given, const std::vector<room>& rooms, const console& where);
 [[nodiscard]] int run(const shrink_arguments& given, const std::vector<room>& rooms, const console& where);
-[[nodiscard]] int run(const corpus_arguments& given, const std::vector<room>& rooms, const console& where);
+[[nodiscard]] int run(const expected_arguments& given, const std::vector<room>& rooms, const console& where);
 [[nodiscard]] int run(const mutants_arguments& given, const std::vector<room>& rooms, const console& where);
 
 /// The command that runs this seed again.
 [[nodiscard]] std::string replay_command(const std::string& room, std::uint64_t seed,
                                          const artillery::sim::run_options& fixed, const std::string& mutant);
+
+/// The command that shrinks it. `expected`: the name of an expected failure; empty for a violation.
+[[nodiscard]] std::string shrink_command(const std::string& room, std::uint64_t seed,
+                                         const artillery::sim::run_options& fixed, const std::string& mutant,
+                                         const std::string& expected = {});
 
 /// Activates a mutant for the rest of the process, or none if `mutant` is empty.
 void plant(const room& where, const std::string& mutant);

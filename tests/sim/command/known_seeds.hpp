@@ -6,7 +6,7 @@
 
 #include "room.hpp"
 
-/// The seeds that last found the mutants: a file for each kind of simulation beside its corpus, with a line for each
+/// The seeds that last found the mutants: a file for each kind of simulation, with a line for each
 /// mutant: its name, a seed, and an optional comment after `#`. These seeds are tried first, which saves the search
 /// through thousands of seeds.
 namespace simulator {

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <set>
 #include <string_view>
 #include <vector>
 
@@ -11,6 +12,7 @@
 #include "membership/maps/map_mutant.hpp"
 #include "membership/mutant.hpp"
 #include "node/mutant.hpp"
+#include "operations_room.hpp"
 #include "replication/log_format/mutant.hpp"
 #include "replication/mutant.hpp"
 #include "replication/register/register_mutant.hpp"
@@ -44,6 +46,28 @@ bool is_of_recovery(artillery::replication::mutation which) {
          which == grace_outlasts_lock || which == holder_misses_loss || which == acks_with_few_copies ||
          which == erases_only_disk || which == restart_erases_engine || which == engine_cleared_early ||
          which == session_ignores_slew;
+}
+
+/// Adds a mutant for each kind of promise.
+room operations_with_mutants() {
+  room made = operations_room();
+  const auto add = [&made]<class Mutation, std::size_t N>(const std::array<std::string_view, N>& names,
+                                                          std::set<Mutation> those) {
+    add_mutants<Mutation>(
+        made, names, [&those](Mutation which) { return those.contains(which); }, [](Mutation) { return true; });
+  };
+  using node = artillery::detail::node_mutation;
+  using shards = artillery::chains::chains_mutation;
+  using chain = artillery::replication::mutation;
+  using members = artillery::membership::mutation;
+  using log = artillery::replication::machines::log_mutation;
+  add(artillery::detail::node_mutation_names, std::set{node::leaves_with_last_copy, node::never_replaces_voter});
+  add(artillery::chains::chains_mutation_names, std::set{shards::leaves_last_copy});
+  add(artillery::replication::mutation_names, std::set{chain::no_lease_check, chain::unknown_said_as_failed});
+  add(artillery::membership::mutation_names,
+      std::set{members::no_deduplication, members::no_message_deduplication, members::notices_suffice});
+  add(artillery::replication::machines::log_mutation_names, std::set{log::barrier_skips_apply});
+  return made;
 }
 
 }  // namespace
@@ -106,6 +130,7 @@ std::vector<room> rooms_with_mutants() {
           [](auto which) { return artillery::discovery::concerns_relays(which); }, any);
     }
   }
+  all.push_back(operations_with_mutants());
   return all;
 }
 

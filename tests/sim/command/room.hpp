@@ -31,6 +31,13 @@ struct floor {
   std::uint64_t per_thousand_seeds;
 };
 
+/// A known fault of the product, and a seed that shows it.
+struct expected_failure {
+  std::string name;
+  std::string cause;
+  std::uint64_t seed = 0;
+};
+
 /// A kind of simulation.
 struct room {
   std::string name;
@@ -43,6 +50,8 @@ struct room {
   std::vector<std::string> mutants = {};             ///< only in a program built with mutants
   std::vector<std::string> left_to_tests = {};       ///< those of `mutants` that tests find, but hardly any seed
   std::function<void(std::size_t)> plant = nullptr;  ///< activates one of `mutants`; their number means none
+  std::vector<expected_failure> expected = {};
+  bool describes_all = false;  ///< runs of a seed with equal descriptions are equal, so the shrinker runs only one
 };
 
 /// All kinds of simulation of this program.

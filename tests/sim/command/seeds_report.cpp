@@ -44,8 +44,12 @@ void seeds_report::seed(std::uint64_t seed, const sim::run_result& result) const
               {"trace", hash_text(result.trace_hash)},
               {"violations", result.violations}};
     for (const auto& [name, value] : result.counters) line["counters"][as_word(name)] = value;
+    for (const sim::expected_violation& each : result.expected) line["expected"][each.fault] = each.text;
+    for (const auto& [name, is_reached] : result.limits) {
+      if (is_reached) line["limits_reached"].push_back(name);
+    }
     if (!result.violations.empty()) line["replay"] = replay(seed);
-    where_.out << line.dump() << "\n";
+    where_.out << line.dump() << "\n" << std::flush;
     return;
   }
   if (given_.format != output_format::table) return;
@@ -53,6 +57,11 @@ void seeds_report::seed(std::uint64_t seed, const sim::run_result& result) const
   if (given_.named.size() == 1) {
     where_.out << "seed " << seed << ": " << (result.violations.empty() ? "passed" : "failed") << ", trace "
                << hash_text(result.trace_hash) << ", " << result.choices << " choices that --without can leave out\n";
+    for (const sim::expected_violation& each : result.expected) {
+      where_.out << "  expected failure " << each.fault << ": " << each.text
+                 << "\n  shrink: " << shrink_command(given_.room, seed, given_.fixed, given_.mutant, each.fault)
+                 << "\n";
+    }
   }
 }
 
@@ -77,11 +86,26 @@ void seeds_report::failures_as_text(const totals& sum) const {
     where_.out << "seed " << seed << ":\n";
     for (const std::string& line : lines) where_.out << "  " << line << "\n";
     where_.out << "  replay: " << replay(seed) << "\n";
+    where_.out << "  shrink: " << shrink_command(given_.room, seed, given_.fixed, given_.mutant) << "\n";
   }
+}
+
+void seeds_report::coverage_as_text(const totals& sum) const {
+  if (sum.seeds() < 2) return;
+  for (const auto& [name, seeds] : sum.expected())
+    where_.out << "expected failure " << name << ": " << seeds.size() << " of " << sum.seeds() << " seeds, first "
+               << *seeds.begin() << "\n";
+  std::string unreached;
+  for (const auto& [name, seeds] : sum.limits()) {
+    if (seeds == 0) unreached += ' ' + name;
+  }
+  if (!sum.limits().empty())
+    where_.out << "limits that no seed has reached:" << (unreached.empty() ? " none" : unreached) << "\n";
 }
 
 void seeds_report::as_text(const room& of, const totals& sum, const std::vector<shortfall>& missing) const {
   failures_as_text(sum);
+  coverage_as_text(sum);
   for (const shortfall& one : missing) where_.out << "too little work: " << one.text() << "\n";
   where_.out << "sim " << of.name << ":";
   for (const figure& one : sum.figures(of)) where_.out << ' ' << one.name << '=' << one.text();
@@ -95,6 +119,9 @@ void seeds_report::as_json(const room& of, const totals& sum, const std::vector<
   for (const auto& [seed, lines] : sum.violations()) {
     all["failures"].push_back({{"seed", seed}, {"violations", lines}, {"replay", replay(seed)}});
   }
+  for (const auto& [name, seeds] : sum.expected())
+    all["expected"][name] = {{"seeds", seeds.size()}, {"first", *seeds.begin()}};
+  for (const auto& [name, seeds] : sum.limits()) all["seeds_at_limit"][name] = seeds;
   all["less_than_stated"] = json::array();
   for (const shortfall& one : missing) {
     all["less_than_stated"].push_back({{"figure", one.name}, {"reached", one.reached}, {"stated", one.stated}});

@@ -24,6 +24,7 @@ public:
 private:
   [[nodiscard]] std::string replay(std::uint64_t seed) const;
   void failures_as_text(const totals& sum) const;
+  void coverage_as_text(const totals& sum) const;
   void as_text(const room& of, const totals& sum, const std::vector<shortfall>& missing) const;
   void as_json(const room& of, const totals& sum, const std::vector<shortfall>& missing) const;
 

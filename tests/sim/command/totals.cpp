@@ -39,6 +39,8 @@ void totals::add(std::uint64_t seed, const artillery::sim::run_result& result) {
   first_ = seeds_ == 0 ? seed : std::min(first_, seed);
   ++seeds_;
   if (!result.violations.empty()) violations_[seed] = result.violations;
+  for (const auto& each : result.expected) expected_[each.fault].insert(seed);
+  for (const auto& [name, is_reached] : result.limits) limits_[name] += is_reached ? 1 : 0;
   for (std::size_t i = 0; i < result.counters.size(); ++i) {
     const auto& [name, value] = result.counters[i];
     if (i == counters_.size()) counters_.push_back({as_word(name), 0});

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -36,6 +37,10 @@ public:
   [[nodiscard]] const std::map<std::uint64_t, std::vector<std::string>>& violations() const noexcept {
     return violations_;
   }
+  /// The seeds that have shown each expected failure.
+  [[nodiscard]] const std::map<std::string, std::set<std::uint64_t>>& expected() const noexcept { return expected_; }
+  /// The number of seeds that have reached each limit.
+  [[nodiscard]] const std::map<std::string, std::uint64_t>& limits() const noexcept { return limits_; }
   /// The figures: first those in the fixed order of the summary, then all other counters.
   [[nodiscard]] std::vector<figure> figures(const room& where) const;
 
@@ -52,6 +57,8 @@ private:
   std::uint64_t first_ = 0;
   std::vector<counter> counters_;
   std::map<std::uint64_t, std::vector<std::string>> violations_;
+  std::map<std::string, std::set<std::uint64_t>> expected_;
+  std::map<std::string, std::uint64_t> limits_;
   double cpu_seconds_ = 0;
   double seconds_ = 0;
 };

@@ -91,20 +91,3 @@ TEST_CASE("the option --trace is rejected for several seeds, and for JSON output
   CHECK(mixed.code == 2);
   CHECK_THAT(mixed.err, Contains("--trace") && Contains("--trace run.txt"));
 }
-
-TEST_CASE("the corpus command reports recorded seeds that now draw different parameters", "[simulator]") {
-  const support::scratch_directory folder;
-  const std::string at = folder.file("");
-  std::ofstream{folder.file("made-up.txt")} << "";
-  CHECK(command({"shrink", "made-up", "--seed", "17", "--keep", "--folder", at}, {with_words()}).code == 0);
-  CHECK_THAT(text_of(folder.file("made-up.txt")), Contains(" --draws "));
-  CHECK_THAT(command({"corpus", "--folder", at}, {with_words()}).out, Contains("violations=1 changed=0\n"));
-
-  simulator::room redrawn = with_words();
-  redrawn.describe = [](std::uint64_t, const sim::run_options&) -> simulator::drawn { return {{"cards", "52"}}; };
-  redrawn.run = [](std::uint64_t, const sim::run_options& options) { return made_up::run(10, options); };
-  const auto said = command({"corpus", "--folder", at}, {redrawn});
-  CHECK(said.code == 0);
-  CHECK_THAT(said.out, Contains("made-up.txt:1: this seed now makes other random choices (--draws ") &&
-                           Contains("): 12 us: a write is lost") && Contains("violations=0 changed=1\n"));
-}

@@ -39,7 +39,7 @@ TEST_CASE("an invalid command line is rejected with the option concerned and wha
     std::string allowed;
   };
   const auto [words, named, allowed] = GENERATE(
-      wrong{{"chess"}, "there is no command 'chess'", "made-up shrink corpus mutants"},
+      wrong{{"chess"}, "there is no command 'chess'", "made-up shrink expected mutants"},
       wrong{{"made-up", "--sedes", "3"}, "--sedes", "./dev sim made-up --help"},
       wrong{{"made-up", "--seeds", "0"}, "--seeds", "a number from 1 to"},
       wrong{{"made-up", "--seed", "9-3"}, "--seed", "expected numbers and ranges, such as 3,7-9"},
@@ -77,6 +77,7 @@ TEST_CASE("a failing seed is reported with its violations and a command that rep
   CHECK_THAT(said.out, Contains(" violations=2 "));
   const std::string replay = made_up::line_behind(said.out.substr(said.out.find("seed 17:")), "replay: ");
   CHECK(replay == "./dev sim made-up --seed 17 --faults loss,crash");
+  CHECK_THAT(said.out, Contains("  shrink: ./dev sim shrink made-up --seed 17 --faults loss,crash\n"));
   const auto again = command(made_up::words_behind_dev_sim(replay));
   CHECK(again.code == 1);
   CHECK_THAT(again.out, Contains("12 us: a write is lost: that of client 17"));

@@ -1,12 +1,8 @@
-#include <filesystem>
-#include <fstream>
+#include <utility>
 
 #include "catch.hpp"
-#include "corpus.hpp"
-#include "exit_code.hpp"
 #include "made_up_room.hpp"
 #include "run_words.hpp"
-#include "support/scratch_directory.hpp"
 
 using Catch::Contains;
 using Catch::StartsWith;
@@ -45,60 +41,21 @@ TEST_CASE("the shrink command rejects a run without violations", "[simulator]") 
         "sim: nothing to shrink, this run does not fail: ./dev sim made-up --seed 17 --faults none --without 5\n");
 }
 
-TEST_CASE("a shrunk run that was added to the corpus fails there until the bug is fixed", "[simulator]") {
-  const support::scratch_directory folder;
-  const std::string at = folder.file("");
-  std::ofstream{folder.file("made-up.txt")} << "# Runs that failed once\n\n";
-  CHECK(command({"shrink", "made-up", "--seed", "17", "--keep", "--folder", at}).code == 0);
-
-  const auto said = command({"corpus", "--folder", at});
-  CHECK(said.code == 1);
-  CHECK_THAT(said.out, Contains("made-up.txt:3: fails again: 12 us: a write is lost: that of client 17\n"));
-  CHECK_THAT(said.out, Contains("replay: ./dev sim made-up --seed 17 --faults crash "));
-  CHECK_THAT(said.out, Contains("sim corpus: seeds=1 violations=1 changed=0\n"));
-
-  const auto then = command({"corpus", "made-up", "--folder", at}, {mended()});
-  CHECK(then.code == 0);
-  CHECK(then.out == "sim corpus: seeds=1 violations=0 changed=0\n");
-}
-
-TEST_CASE("corpus lines round-trip through the file", "[simulator]") {
-  const support::scratch_directory folder;
-  const std::string file = folder.file("made-up.txt");
-  simulator::seed_and_options run{18'446'744'073'709'551'615U, {}};
-  run.fixed.families = *simulator::parse_families("loss,one-way,disk");
-  run.fixed.nodes = 3;
-  run.fixed.time = std::chrono::milliseconds{1500};
-  run.fixed.operations = 0;
-  run.fixed.without = {0, 1, 2, 7, 9, 10};
-  const std::string line = simulator::corpus_text(run, "12 us: a write is lost: a\nb");
-  CHECK(line ==
-        "--seed 18446744073709551615 --faults loss,one-way,disk --nodes 3 --time 1500ms --operations 0 "
-        "--without 0-2,7,9-10  # 12 us: a write is lost: a b");
-  simulator::append_to_corpus(file, line);
-  simulator::append_to_corpus(file, simulator::corpus_text({5, {}}, "something else"));
-
-  const auto lines = simulator::read_corpus(file);
-  REQUIRE(lines.size() == 2);
-  CHECK(lines[0].run.seed == run.seed);
-  CHECK(simulator::words_of(lines[0].run.fixed) == simulator::words_of(run.fixed));
-  CHECK(lines[0].found == "12 us: a write is lost: a b");
-  CHECK(lines[1].run.seed == 5);
-  CHECK(simulator::is_unrestricted(lines[1].run.fixed));
-  CHECK(lines[1].number == 2);
-}
-
-TEST_CASE("an invalid corpus line is reported with its file and line number, and a missing corpus is an error",
-          "[simulator]") {
-  const support::scratch_directory folder;
-  const std::string file = folder.file("made-up.txt");
-  std::ofstream{file} << "--seed 1\n--seed 2 --faults lightning\n";
-  const auto said = command({"corpus", "--folder", folder.file("")});
-  CHECK(said.code == 2);
-  CHECK_THAT(said.err, Contains("made-up.txt:2: ") && Contains("--faults"));
-
-  std::filesystem::remove(file);
-  const auto none = command({"corpus", "--folder", folder.file("")});
-  CHECK(none.code == 2);
-  CHECK_THAT(none.err, StartsWith("sim: there is no corpus "));
+TEST_CASE("the shrink command runs equal draws only once, if they describe the whole run", "[simulator]") {
+  simulator::room described = made_up::room();
+  std::uint64_t runs = 0;
+  described.run = [&runs](std::uint64_t seed, const artillery::sim::run_options& options) {
+    ++runs;
+    artillery::sim::run_options effective;
+    effective.without = options.without;
+    return made_up::run(seed, effective);
+  };
+  described.describe = [](std::uint64_t, const artillery::sim::run_options& options) -> simulator::drawn {
+    return {{"without", simulator::numbers_text(options.without)}};
+  };
+  const std::string usual = command({"shrink", "made-up", "--seed", "17"}, {described}).out;
+  const std::uint64_t usual_runs = std::exchange(runs, 0);
+  described.describes_all = true;
+  CHECK(command({"shrink", "made-up", "--seed", "17"}, {described}).out == usual);
+  CHECK(runs < usual_runs / 2);
 }

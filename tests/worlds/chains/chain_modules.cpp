@@ -94,6 +94,7 @@ std::optional<chains::hosted_facts> chain_modules::facts() const {
   if (replica_ == nullptr)
     return failure_.empty() ? std::nullopt : std::optional{chains::hosted_facts{.failure = failure_}};
   chains::hosted_facts known{replica_->core().status(), replica_->objects().size()};
+  if (machine_.space != nullptr) known.engine_bytes = machine_.space->size_for_planner(chain_);
   // The real driver raises this alarm.
   if (const auto log = machine_.directory.folder_of(chain_).log; log != nullptr && !log->asides().empty())
     known.status.alarms.emplace_back("data that the chain lacks was set aside");

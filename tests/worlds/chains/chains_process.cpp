@@ -49,12 +49,12 @@ void chains_process::on_member(const membership::event& what) {
   update_soon();
 }
 
-void chains_process::leave(std::function<void()> done) {
+void chains_process::leave(const leave_options& how, std::function<void()> done) {
   is_leaving_ = true;
   calls_.emplace(++last_call_, [done = std::move(done)](const chains::call_result& result) {
     if (!result.error) done();
   });
-  core_.leave(last_call_, leave_options{}, modules_.now());
+  core_.leave(last_call_, how, modules_.now());
   update_soon();
 }
 
@@ -95,7 +95,8 @@ void chains_process::update_soon() {
 chains::facts chains_process::facts() const {
   chains::facts known{modules_.now(), modules_.time_of_day()};
   known.root = machine_.process->root();
-  if (machine_.config.store_objects) known.free_bytes = std::uint64_t{1} << 30U;
+  if (machine_.config.store_objects)
+    known.free_bytes = machine_.space == nullptr ? std::uint64_t{1} << 30U : machine_.space->free_for_planner();
   if (machine_.config.expect != 0) known.port = machine_.at(machine::port::chains).port();
   if (const replica_program* root = modules_.replica()) {
     const replication::view& view = root->core().in_force();

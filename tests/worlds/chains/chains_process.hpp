@@ -32,7 +32,7 @@ public:
   [[nodiscard]] static chains_process& of(const machine& at);
 
   void on_member(const membership::event& what) override;
-  void leave(std::function<void()> done) override;
+  void leave(const leave_options& how, std::function<void()> done) override;
   [[nodiscard]] detail::data_chains_health health() const override { return core_.health(modules_.now()); }
   [[nodiscard]] std::vector<node_id> drained() const override { return core_.drained(); }
   [[nodiscard]] const replica_program* replica(std::size_t chain) const override { return chains_[chain].replica(); }
@@ -42,6 +42,9 @@ public:
   }
   void call(std::size_t chain, const simulated_modules::client_input& input, answer_handler done) override {
     chains_[chain].call(input, std::move(done));
+  }
+  void with_replica(std::size_t chain, simulated_modules::replica_input input) override {
+    chains_[chain].with_replica(std::move(input));
   }
 
   void begin(const chains::operator_calls::request& asked, result_handler done);

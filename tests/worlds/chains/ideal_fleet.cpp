@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "artillery/node/types.hpp"
+#include "chains/knobs.hpp"
 #include "replication/views/next_view.hpp"
 
 namespace artillery::sim {
@@ -50,7 +51,7 @@ void ideal_fleet::set_fitness(const node_id& node, chains::host_fitness fitness)
   std::ranges::find(members_, node, &membership::member::id)->tags[std::string{node_config::chains_tag}] =
       std::to_string(settings_.count) + ' ' + to_string(tag);
   hosts_.update(members_, settings_.count, now_);
-  changed_at_ = now_ + chains::unfit_patience;
+  changed_at_ = now_ + chains::knobs::unfit_patience.value();
 }
 
 void ideal_fleet::set_draining(const node_id& node, bool is_draining) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -33,6 +34,7 @@ public:
   }
 
   void apply(std::span<const replication::committed_entry> entries, std::vector<bytes>& results) override {
+    if (on_.log.commits_groups) check_transaction(entries);
     for (const replication::committed_entry& each : entries) {
       if (on_.ailments.throws || on_.ailments.lacks_space || on_.ailments.throws_at == each.index) {
         state_.hash = 0;  // only its disk is still sound
@@ -103,6 +105,12 @@ public:
   [[nodiscard]] bool needs_recovery() const noexcept override { return false; }
 
 private:
+  void check_transaction(std::span<const replication::committed_entry> entries) {
+    const auto changes_schema = [](const auto& each) { return each.data.text().ends_with(schema_change); };
+    if (entries.empty() || std::ranges::none_of(entries.subspan(1), changes_schema)) return;
+    ++on_.ailments.groups_failed;
+    throw std::runtime_error{"a change of the schema must begin its transaction"};
+  }
   void throw_if_ill() const {
     if (on_.ailments.lacks_space) throw std::system_error{std::make_error_code(std::errc::no_space_on_device)};
     if (on_.ailments.throws) throw std::runtime_error{"simulated fault"};

@@ -64,6 +64,10 @@ void log_process::on_committed(const logs::window_bounds& bounds, const std::opt
   if (is_flush_posted_ || !core_.defers_commits()) input({});
 }
 
+void log_process::abdicate() {
+  if (!std::exchange(has_stopped_, true)) core_.abdicate({world_.now(), *this});
+}
+
 void log_process::set_resigned(bool is_resigned) {
   chain_.is_resigned = is_resigned;
   core_.set_chain(chain_);
@@ -177,6 +181,10 @@ logs::ticket log_process::begin(const user_call& what, handler done) {
     input([&](log_core& to, const log_context& at) { what(to, request, at); });
   });
   return last_request_;
+}
+
+void log_process::notify(log_input what) {
+  node_.modules().post([this, next = std::move(what)] { input(next); });
 }
 
 void log_process::cancel(logs::ticket request) {

@@ -35,10 +35,14 @@ public:
 
   /// `done` runs within a step of the core, and never after the process has ended.
   logs::ticket begin(const user_call& what, handler done);
+  /// Passes an input that has no answer.
+  void notify(log_input what);
   /// The call gets no answer, unless it has one already.
   void cancel(logs::ticket request);
   /// "Not now" is `errc::busy`.
   void try_barrier(const handler& done);
+  /// The program destroys its log. No further input reaches the core.
+  void abdicate();
   void set_resigned(bool is_resigned);
   void end(bool loses_power) { workers_.end(loses_power); }
 

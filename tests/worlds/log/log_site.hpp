@@ -78,7 +78,12 @@ struct log_settings {
   bool loads_atomically = false;  ///< like a `disk_state_machine`; only with `stores_history`
   bool reports_data = false;      ///< it implements `has_unreplicated_data`
   recovery_kind recovery = recovery_kind::none;
+  /// Each call of `apply` is one transaction, in which an entry that ends with `schema_change` must come first.
+  bool commits_groups = false;
 };
+
+/// Marks a valid entry that an engine cannot apply after others in one transaction.
+inline constexpr char schema_change = '!';
 
 /// The present faults of a node's log. They may change at any time.
 struct log_ailments {
@@ -87,10 +92,11 @@ struct log_ailments {
   bool snapshot_progresses = false;  ///< meanwhile
   duration disk_takes{};
   bool hangs = false;
-  bool throws = false;          ///< in all functions that may block
-  std::uint64_t throws_at = 0;  ///< at this entry
-  bool diverges = false;        ///< each entry leaves a flaw
-  bool lacks_space = false;     ///< like `throws`, but with a `std::system_error`
+  bool throws = false;              ///< in all functions that may block
+  std::uint64_t throws_at = 0;      ///< at this entry
+  bool diverges = false;            ///< each entry leaves a flaw
+  std::uint64_t groups_failed = 0;  ///< counts the effect of `log_settings::commits_groups`
+  bool lacks_space = false;         ///< like `throws`, but with a `std::system_error`
 };
 
 }  // namespace artillery::sim

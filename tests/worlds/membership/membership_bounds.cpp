@@ -4,6 +4,7 @@
 
 #include "base/log_table.hpp"
 #include "membership/core.hpp"
+#include "membership/knobs.hpp"
 
 namespace artillery::sim {
 namespace {
@@ -148,7 +149,7 @@ load burst_bound(const membership::config& config, std::uint64_t answers) noexce
 std::size_t held_bound(const membership::config& config) noexcept {
   return config.members_max + 1 + config.broadcasts_max + membership::events_relayed_max + config.streams_max * 4 +
          membership::relays_max + membership::checks_max + config.events_kept_max + config.broadcasts_max +
-         config.seeds_max + config.messages_max + config.queries_max + membership::queries_heard_max +
+         config.seeds_max + config.messages_max + config.queries_max + membership::knobs::queries_heard_max.value() +
          membership::wrapped_max;
 }
 

@@ -15,7 +15,7 @@ public:
 
   virtual void on_member(const membership::event& what) = 0;
   /// `done` follows if the node may leave.
-  virtual void leave(std::function<void()> done) = 0;
+  virtual void leave(const leave_options& how, std::function<void()> done) = 0;
   [[nodiscard]] virtual detail::data_chains_health health() const = 0;
   [[nodiscard]] virtual std::vector<node_id> drained() const = 0;
   /// Null unless it runs.
@@ -23,6 +23,7 @@ public:
   /// `time_point::max()` unless the replica runs.
   [[nodiscard]] virtual time_point started_at(std::size_t chain) const = 0;
   virtual void read_own_replica(std::size_t chain, const bytes& key, time_point deadline, answer_handler done) = 0;
+  virtual void with_replica(std::size_t chain, simulated_modules::replica_input input) = 0;
   virtual void call(std::size_t chain, const simulated_modules::client_input& input, answer_handler done) = 0;
 };
 

@@ -10,7 +10,15 @@ std::shared_ptr<replica_disk> machine::new_log(chain_choice chain, const replica
                                              has_engine && !is_root ? engines::always : engines::never);
   if (former != nullptr) made->take_over(*former);
   if (on_deletion) made->on_deletion = [notify = on_deletion, chain] { notify(chain); };
+  place_on_disk(chain, *made);
   return made;
+}
+
+void machine::place_on_disk(chain_choice chain, replica_disk& of_chain) const {
+  if (space == nullptr) return;
+  of_chain.capacity().measure_shared_disk = [on = space, chain](const disk_capacity& own) {
+    return on->measure(chain, own);
+  };
 }
 
 void machine::slow_down(duration sync, time_point until) {

@@ -74,6 +74,16 @@ struct simulated_directory {
   }
 };
 
+/// The one disk that all replicas of a machine share.
+class shared_disk {
+public:
+  virtual ~shared_disk() = default;
+  [[nodiscard]] virtual replication::disk_usage measure(chain_choice chain, const disk_capacity& log) = 0;
+  /// The free space and the size of a replica, in the units of a real disk.
+  [[nodiscard]] virtual std::uint64_t free_for_planner() const = 0;
+  [[nodiscard]] virtual std::uint64_t size_for_planner(std::size_t chain) const = 0;
+};
+
 /// The fault of a disk: each sync takes this long, but none ends after `until`.
 struct slow_disk {
   duration sync{};
@@ -92,6 +102,7 @@ struct machine {
   node_config config;  ///< without an id; `directory` only says whether there is one
   simulated_directory directory;
   slow_disk disk;
+  shared_disk* space = nullptr;                   ///< null: each log has a disk of its own
   bool has_engine = false;                        ///< for the objects of each replica on disk, except the root's
   std::function<void(chain_choice)> on_deletion;  ///< called after a replica has deleted stored data
   /// Called when the voter writes its file.
@@ -109,6 +120,8 @@ struct machine {
   [[nodiscard]] std::shared_ptr<replica_disk> new_log(chain_choice chain, const replica_disk* former,
                                                       std::uint64_t incarnation, std::uint64_t seed,
                                                       duration sync_max) const;
+  /// Lets the log of this chain use `space`.
+  void place_on_disk(chain_choice chain, replica_disk& of_chain) const;
   /// Lets each sync take this long, until that true time.
   void slow_down(duration sync, time_point until);
   [[nodiscard]] bool has_directory() const noexcept { return !config.directory.empty(); }

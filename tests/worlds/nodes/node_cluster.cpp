@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "artillery/detail/enum_names.hpp"
 #include "node/module_configs.hpp"
 #include "replication/interface/epochs.hpp"
 #include "replication/views/epoch_layout.hpp"
@@ -73,7 +74,11 @@ void node_cluster::start(machine& at) {
       .on_action = [this, &at](const detail::node_action& what) { checks_.on_action(at, what); },
       .on_event = [this, &at](const node_event& what) { on_event(at, what); },
       .on_log = [this, &at](const std::string& line) { world_.note("log: " + line, at.index); },
-      .on_stop = end_later};
+      .on_stop = end_later,
+      .on_member =
+          [this, &at](const membership::event& what) {
+            if (on_member) on_member(at, what);
+          }};
   at.process = std::make_shared<node_process>(world_, hosts_, at, detail::random{random_.next()}, std::move(notify));
   if (make_chains) at.process->attach(make_chains(at));
   if (at.log.kind != log_kind::none) at.process->start_log(checks_of_log_, detail::random{random_.next()});
@@ -83,11 +88,17 @@ void node_cluster::on_event(machine& at, const node_event& what) {
   const bool serves = std::holds_alternative<chain_formed>(what) || std::holds_alternative<chain_changed>(what);
   if (serves && at.config.expect != 0 && !at.process->modules().is_private()) at.directory.was_in_chain = true;
   const auto* event = std::get_if<replication::event>(&what);
-  if (event == nullptr || event->what != replication::event::kind::serving) return;
+  if (event == nullptr) return;
+  if (event->what != replication::event::kind::serving) {
+    const auto cause = detail::enumerator_of<replication::copy_failure>{event->cause}.name;
+    return world_.note(std::string{to_string(event->what)} +
+                           (event->cause == replication::copy_failure::none ? "" : ": " + std::string{cause}),
+                       at.index);
+  }
   const replication::replica_status here = at.process->modules().replica()->core().status();
   world_.note("serves in " + std::to_string(here.view.epoch) + " with " + std::to_string(here.view.replicas.size()) +
-                  (here.view.storage == replication::storage_mode::disk ? " replicas on disks" : " replicas") +
-                  ", last record " + std::to_string(here.last),
+                  (here.view.storage == replication::storage_mode::disk ? " replicas on disks" : " replicas") + ", " +
+                  std::to_string(here.view.learners.size()) + " learners, last record " + std::to_string(here.last),
               at.index);
   checks_.on_view(at);
 }

@@ -29,6 +29,8 @@ public:
   [[nodiscard]] node_hosts& hosts() noexcept { return hosts_; }
   /// With many chains: returns that part of a process that has just started.
   std::function<std::unique_ptr<data_chains>(machine&)> make_chains;
+  /// If set, it gets the events of membership at each node, as an application does.
+  std::function<void(machine&, const membership::event&)> on_member;
   [[nodiscard]] log_checks& checks_of_log() noexcept { return checks_of_log_; }
   /// Writes a step into the trace, and counts it.
   void note(const std::string& step, const machine& at);

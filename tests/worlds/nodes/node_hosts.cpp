@@ -13,48 +13,61 @@ namespace {
 /// Opens streams at other addresses than those that a module names, as the real driver does.
 class detoured_effects final : public network_effects {
 public:
-  detoured_effects(const node_hosts::detours* ways, network_effects& out) noexcept : ways_{ways}, out_{out} {}
+  detoured_effects(const node_hosts::routes& ways, network_effects& out) noexcept : ways_{ways}, out_{out} {}
 
   using network_effects::send;
   void send(const connection& to, bytes_view header, std::span<const bytes> body) override {
-    out_.send(to, header, body);
+    connection next = to;
+    if (!to.is_stream) next.peer = on_own_machine(to.peer);
+    out_.send(next, header, body);
   }
   void open(std::uint64_t number, const endpoint& to) override {
-    if (ways_ == nullptr) return out_.open(number, to);
-    const auto found = std::find_if(ways_->begin(), ways_->end(), [&](const auto& one) { return one.first == to; });
-    out_.open(number, found == ways_->end() ? to : found->second);
+    if (ways_.around == nullptr) return out_.open(number, on_own_machine(to));
+    const auto found = std::ranges::find(*ways_.around, to, &node_hosts::detours::value_type::first);
+    out_.open(number, on_own_machine(found == ways_.around->end() ? to : found->second));
   }
   void close(std::uint64_t number) override { out_.close(number); }
   void persist(operation op, std::span<const bytes> slices) override { out_.persist(op, slices); }
 
 private:
-  const node_hosts::detours* ways_;
+  /// A real node reaches its own ports by loopback, whatever its address is.
+  [[nodiscard]] endpoint on_own_machine(const endpoint& to) const {
+    if (ways_.last_move == nullptr) return to;
+    const auto& [former, present] = *ways_.last_move;
+    return !former.is_none() && to.with_port(former.port()) == former ? present.with_port(to.port()) : to;
+  }
+
+  const node_hosts::routes& ways_;
   network_effects& out_;
 };
 
 /// Runs a module that its node owns, too. Without a module, it does nothing.
 class module_host final : public program {
 public:
-  module_host(std::shared_ptr<program> module, std::shared_ptr<const node_hosts::detours> ways) noexcept
+  module_host(std::shared_ptr<program> module, node_hosts::routes ways) noexcept
       : module_{std::move(module)}, ways_{std::move(ways)} {}
 
   void run(const node_hosts::input& what, time_point now, network_effects& out) const {
-    detoured_effects effects{ways_.get(), out};
+    detoured_effects effects{ways_, out};
     if (module_ != nullptr) what(now, effects);
   }
   void start(time_point now, network_effects& out) override {
     run([&](time_point, network_effects& to) { module_->start(now, to); }, now, out);
   }
   void receive(const connection& from, const bytes& message, time_point now, network_effects& out) override {
-    detoured_effects effects{ways_.get(), out};
+    detoured_effects effects{ways_, out};
     module_->receive(from, message, now, effects);
   }
   void link(const connection& which, link_state state, time_point now, network_effects& out) override {
-    detoured_effects effects{ways_.get(), out};
+    detoured_effects effects{ways_, out};
     module_->link(which, state, now, effects);
   }
+  void transfer(const connection& which, artillery::transfer what, time_point now, network_effects& out) override {
+    detoured_effects effects{ways_, out};
+    module_->transfer(which, what, now, effects);
+  }
   void expire(time_point now, network_effects& out) override {
-    detoured_effects effects{ways_.get(), out};
+    detoured_effects effects{ways_, out};
     module_->expire(now, effects);
   }
   [[nodiscard]] std::optional<time_point> next_deadline() const override {
@@ -63,7 +76,7 @@ public:
 
 private:
   std::shared_ptr<program> module_;
-  std::shared_ptr<const node_hosts::detours> ways_;
+  node_hosts::routes ways_;
 };
 
 }  // namespace
@@ -81,7 +94,7 @@ std::string name_of_node_host(host which, std::size_t machines, std::size_t chai
 }
 
 node_hosts::node_hosts(world& where, const std::vector<machine>& machines)
-    : world_{where}, link_{where}, on_found_(machines.size()) {
+    : world_{where}, link_{where}, on_found_(machines.size()), moves_(machines.size()) {
   discovery::core_config unused;
   unused.node = {1, 1};
   for (std::size_t i = 0; i < machines.size(); ++i) hosts_of_.push_back({link_.add({0}, unused, *this)});
@@ -90,7 +103,7 @@ node_hosts::node_hosts(world& where, const std::vector<machine>& machines)
     for (std::uint8_t network = 0; network < machine::addresses; ++network) {
       for (const port which : {port::membership, port::replica, port::voter, port::client}) {
         const endpoint at = each.at(which, network);
-        host_at_[at] = world_.add(at, std::make_unique<module_host>(nullptr, nullptr));
+        host_at_[at] = world_.add(at, std::make_unique<module_host>(nullptr, routes{}));
         hosts_of_[each.index].push_back(host_at_[at]);
       }
     }
@@ -104,7 +117,7 @@ void node_hosts::add_chain_hosts(const machine& of) {
     for (std::size_t chain = 0; chain < of.config.chains.count; ++chain) {
       for (const machine::port which : {machine::port::chains, machine::port::chain_clients}) {
         const endpoint at = of.of_chain(which, chain, network);
-        host_at_[at] = world_.add(at, std::make_unique<module_host>(nullptr, nullptr));
+        host_at_[at] = world_.add(at, std::make_unique<module_host>(nullptr, routes{}));
         hosts_of_[of.index].push_back(host_at_[at]);
       }
     }
@@ -114,7 +127,11 @@ void node_hosts::add_chain_hosts(const machine& of) {
 
 void node_hosts::run(const endpoint& at, std::shared_ptr<program> module, std::shared_ptr<const detours> ways) {
   stop(at);
-  world_.restart(host_at_.at(at), std::make_unique<module_host>(std::move(module), std::move(ways)));
+  const host where = host_at_.at(at);
+  const auto owner =
+      std::ranges::find_if(hosts_of_, [where](const auto& each) { return std::ranges::count(each, where) != 0; });
+  const routes all{std::move(ways), &moves_[static_cast<std::size_t>(owner - hosts_of_.begin())]};
+  world_.restart(where, std::make_unique<module_host>(std::move(module), all));
 }
 
 void node_hosts::call(const endpoint& at, const input& what) {
@@ -227,6 +244,40 @@ void node_hosts::cut(std::size_t from, std::size_t to) {
   for (const host here : hosts_of_[from]) {
     for (const host there : hosts_of_[to]) world_.cut(here, there);
   }
+}
+
+void node_hosts::uncut(std::size_t from, std::size_t to) {
+  for (const host here : hosts_of_[from]) {
+    for (const host there : hosts_of_[to]) world_.uncut(here, there);
+  }
+}
+
+void node_hosts::set_faults(std::size_t from, std::size_t to, const link_faults& faults) {
+  for (const host here : hosts_of_[from]) {
+    for (const host there : hosts_of_[to]) world_.set_faults(here, there, faults);
+  }
+}
+
+void node_hosts::change_address(machine& of) {
+  constexpr duration tcp_gives_up_after = std::chrono::minutes{15};  // the default of Linux
+  const endpoint former = of.at(machine::port::membership);
+  of.address = static_cast<std::uint8_t>((of.address + 1) % machine::addresses);
+  moves_[of.index] = {former, of.at(machine::port::membership)};
+  for (auto& [at, each] : host_at_) {
+    if (at.with_port(former.port()) != former) continue;
+    host& unused = host_at_.at(of.at(machine::port::membership).with_port(at.port()));
+    world_.swap_addresses(each, unused, tcp_gives_up_after);
+    std::swap(each, unused);
+    // No machine answers at the former address.
+    world_.restart(each, std::make_unique<module_host>(nullptr, routes{}));
+    world_.power_off(each);
+  }
+}
+
+void node_hosts::stop_clock(machine& of, duration length) {
+  ARTILLERY_INVARIANT(of.clock.ppm == 0);
+  of.clock.lost += length;
+  for (const host each : hosts_of_[of.index]) world_.stop_clock(each, length);
 }
 
 void node_hosts::partition(const std::vector<std::size_t>& one_side) {

@@ -21,6 +21,13 @@ namespace artillery::sim {
 class node_hosts final : private discovery_observer {
 public:
   using detours = std::vector<std::pair<endpoint, endpoint>>;
+  /// The last change of a running machine's address: the former one, and the present one.
+  using address_change = std::pair<endpoint, endpoint>;
+  /// Where a module's traffic goes instead of the address that it names. Both may be null.
+  struct routes {
+    std::shared_ptr<const detours> around;
+    const address_change* last_move = nullptr;
+  };
   using input = std::function<void(time_point, network_effects&)>;
   using found_handler = std::function<void(const discovery::service&)>;
 
@@ -35,6 +42,9 @@ public:
   void run_discovery(std::size_t machine, const discovery::core_config& config, const discovery::service& own,
                      found_handler on_found);
 
+  /// Calls the discovery of a machine like its user.
+  void call_discovery(std::size_t machine, discovery_node::input what) { link_.call(machine, std::move(what)); }
+
   /// Ends all modules of a machine. If it loses power, its peers are not notified.
   void end(std::size_t machine, bool loses_power);
   /// Stops or continues all modules of a machine, like SIGSTOP and SIGCONT.
@@ -45,6 +55,12 @@ public:
   void partition(const std::vector<std::size_t>& one_side);
   /// Blocks one direction between two machines, until the world is healed.
   void cut(std::size_t from, std::size_t to);
+  void uncut(std::size_t from, std::size_t to);
+  /// Sets the faults of all traffic from one machine to another.
+  void set_faults(std::size_t from, std::size_t to, const link_faults& faults);
+  /// Gives a machine its other address, while its modules run. They are not notified.
+  void change_address(machine& of);
+  void stop_clock(machine& of, duration length);
   /// Sets the faults between the data chains and their clients at two machines, in both directions.
   void set_chain_faults(std::size_t one, std::size_t other, const link_faults& faults);
   /// Lets a machine lose this many of a thousand packets. Its streams are delayed instead.
@@ -65,6 +81,7 @@ private:
   world& world_;
   discovery_network link_;  ///< its hosts have the numbers of their machines
   std::vector<found_handler> on_found_;
+  std::vector<address_change> moves_;
   std::map<endpoint, host> host_at_;
   std::vector<std::vector<host>> hosts_of_;
 };

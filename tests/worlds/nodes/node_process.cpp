@@ -99,6 +99,7 @@ detail::node_facts node_process::facts_with_health() const {
 
 /// Release 0.4 has no witnesses, and cannot readmit a node.
 void node_process::on_member(const membership::event& what) {
+  notify_.on_member(what);
   const auto* const query = std::get_if<membership::query>(&what);
   if (machine_.speaks_0_4 && query != nullptr && detail::witnesses::is_question(*query))
     return perform(action::answer_query{*query, {}});
@@ -196,12 +197,12 @@ detail::call_id node_process::expect_result(result_handler done) {
   return last_call_;
 }
 
-void node_process::leave() {
-  const auto leave_cluster = [this] {
-    core_.leave(++last_call_, {}, leave_options{}, modules_.now());
+void node_process::leave(const leave_options& how) {
+  const auto leave_cluster = [this, how] {
+    core_.leave(++last_call_, {}, how, modules_.now());
     update_soon();
   };
-  chains_ == nullptr ? leave_cluster() : chains_->leave(leave_cluster);
+  chains_ == nullptr ? leave_cluster() : chains_->leave(how, leave_cluster);
 }
 
 void node_process::survey(result_handler done) {
@@ -232,6 +233,17 @@ void node_process::recover(result_handler done) {
 void node_process::drain(const node_id& which, const drain_options& how, result_handler done) {
   core_.drain(expect_result(std::move(done)), which, how, modules_.now());
   update_soon();
+}
+
+void node_process::with_core(const std::function<void(detail::node_core&, detail::call_id)>& input,
+                             result_handler done) {
+  input(core_, done ? expect_result(std::move(done)) : ++last_call_);
+  update_soon();
+}
+
+void node_process::with_replica(chain_choice chain, simulated_modules::replica_input input) {
+  if (replica(chain) == nullptr) return;
+  chain ? chains_->with_replica(*chain, std::move(input)) : modules_.with_replica(std::move(input));
 }
 
 void node_process::revive_root() {

@@ -21,6 +21,7 @@ public:
     std::function<void(const node_event&)> on_event;
     std::function<void(const std::string&)> on_log;
     std::function<void()> on_stop;  ///< the node has left, or cannot continue; call `end` later
+    std::function<void(const membership::event&)> on_member;
   };
   using result_handler = std::function<void(const detail::call_result&)>;
 
@@ -46,6 +47,8 @@ public:
   [[nodiscard]] time_point started_at(chain_choice chain) const {
     return chain ? chains_->started_at(*chain) : started_at_;
   }
+  /// Does nothing unless that replica runs.
+  void with_replica(chain_choice chain, simulated_modules::replica_input input);
   /// Null if none runs.
   [[nodiscard]] const replica_program* replica(chain_choice chain) const {
     return chain ? chains_->replica(*chain) : modules_.replica();
@@ -54,7 +57,7 @@ public:
   // --- the user's calls; they do not wait for a chain, but fail with `errc::not_serving` ---
   void read(const bytes& key, time_point deadline, const answer_handler& done, chain_choice chain = {});
   void call(const simulated_modules::client_input& input, const answer_handler& done, chain_choice chain = {});
-  void leave();
+  void leave(const leave_options& how = {});
   void survey(result_handler done);
   void force(bool accepts_older_copy, result_handler done);
   void replace(const node_id& gone, const node_id& by, result_handler done);
@@ -62,6 +65,8 @@ public:
   void restart_chain(result_handler done);
   void recover(result_handler done);
   void drain(const node_id& which, const drain_options& how, result_handler done);
+  /// Passes any other call to the core. `done` may be empty.
+  void with_core(const std::function<void(detail::node_core&, detail::call_id)>& input, result_handler done = {});
   void revive_root();
   [[nodiscard]] const detail::root_state& root() const noexcept { return core_.root(); }
 

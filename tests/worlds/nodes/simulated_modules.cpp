@@ -112,7 +112,8 @@ void simulated_modules::start_replica() {
   callers.seat = authority_seat{at, ask, [](std::uint64_t drawn) { return drawn; }};
   replication::replica_config config = detail::replica_config_of(config_, incarnation);
   const std::uint64_t seed = random_.next();
-  if (has_log && seed % 2 == 0) config.backlog_bytes_max = 8192;  // learners then need the log on disk
+  // Learners then need the log on disk. The runs with a shared disk write more during each copy.
+  if (has_log && seed % 2 == 0 && machine_.space == nullptr) config.backlog_bytes_max = 8192;
   replica_ =
       std::make_shared<replica_program>(config, replication::view{}, seed, replica_driving{}, std::move(callers));
   replica_->on_query = [this](replication::request_id call, const replication::query_result& result) {
@@ -165,6 +166,19 @@ void simulated_modules::resume() {
   is_paused_ = false;
   for (auto& each : std::exchange(held_, {})) post(std::move(each));
   hosts_.set_paused(machine_.index, false);
+}
+
+void simulated_modules::on_new_address(bool is_configured) {
+  const endpoint at = machine_.at(machine::port::membership);
+  with_membership([at, is_configured](membership::core& cluster, time_point now, auto& out) {
+    cluster.send_from(at);
+    static_cast<void>(is_configured ? cluster.move_to(at, now, out) : cluster.choose_address({at}, now, out));
+  });
+  // A real node announces a wildcard address, which its receivers replace by that of the sender.
+  hosts_.call_discovery(machine_.index,
+                        [own = detail::service_of(config_, at)](discovery::core& core, time_point now, auto& out) {
+                          static_cast<void>(core.announce(own, now, out));
+                        });
 }
 
 /// It is true despite slew, since the order of the epochs of different chains depends on that.

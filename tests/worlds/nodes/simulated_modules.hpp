@@ -51,6 +51,8 @@ public:
   /// Stops the process, like SIGSTOP. Its inputs wait for `resume`. Calls of its client fail meanwhile.
   void pause();
   void resume();
+  /// The machine has another address. `is_configured`: the user advertises it. Otherwise membership chooses it.
+  void on_new_address(bool is_configured);
   [[nodiscard]] bool is_paused() const noexcept { return is_paused_; }
   /// Returns the time on the machine's clock, which the modules use.
   [[nodiscard]] time_point now() const noexcept { return world_.local_time(machine_.index); }

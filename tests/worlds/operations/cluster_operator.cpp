@@ -1,0 +1,203 @@
+#include "worlds/operations/cluster_operator.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+#include "node/chain_lives.hpp"
+
+namespace artillery::sim::operations {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+bool stays(const host_record& which) noexcept {
+  return which.role == host_role::member || which.role == host_role::restarting || which.role == host_role::undraining;
+}
+
+}  // namespace
+
+// --- the steps ---
+
+/// A rollout begins with the oldest hosts, which have the data.
+std::vector<host_record*> cluster_operator::choose_members(const step& what) {
+  detail::random random{what.seed};
+  auto chosen = site_.hosts_where(
+      [](const host_record& each) { return each.role == host_role::member && each.at.process != nullptr; });
+  if (random.chance(1, 2)) random.shuffle(chosen);
+  if (what.kind != step_kind::shutdown) chosen.resize(std::min(chosen.size(), what.hosts));
+  return chosen;
+}
+
+void cluster_operator::begin(const step& what) {
+  detail::random random = detail::random{what.seed}.fork("details");
+  const std::vector<host_record*> chosen = choose_members(what);
+  if (chosen.empty()) return;
+  site_.cluster.note(name_of(what.kind), chosen.front()->at);
+  if (what.kind == step_kind::add) {
+    provide_hosts(std::min(staying() + what.hosts, size_ + 3));
+  } else if (what.kind == step_kind::resize) {
+    const auto next = static_cast<std::size_t>(random.between(1, 5));
+    if (resize_ || !provide_hosts(next)) return;
+    size_ = next;
+    resize_.emplace();
+  } else if (what.kind == step_kind::restart || what.kind == step_kind::shutdown) {
+    const duration gap = draw_scale(random, 10ms, 8s);
+    const time_point returns_at = site_.now() + gap * std::ssize(chosen) + what.length;
+    restarts_until_ = std::max(restarts_until_, returns_at);
+    for (time_point when = site_.now(); host_record * each : chosen) {
+      site_.world.schedule(when, [this, each, returns_at] { restart(*each, returns_at); });
+      when += gap;
+    }
+  } else {
+    // "Start a replacement before you stop a node that will not return."
+    for (host_record* each : chosen) {
+      each->role = what.kind == step_kind::retire ? host_role::to_retire : host_role::draining;
+      if (!provide_hosts(size_)) each->role = host_role::member;
+    }
+  }
+}
+
+std::size_t cluster_operator::staying() const {
+  return site_.hosts_where(stays).size();
+}
+
+bool cluster_operator::provide_hosts(std::size_t count) {
+  while (staying() < count) {
+    if (site_.take_host(host_role::member) == nullptr) return false;
+  }
+  return true;
+}
+
+// --- signals ---
+
+void cluster_operator::signal(host_record& which, host_role next) {
+  which.role = next;
+  which.signalled_at = site_.now();
+  site_.cluster.note("leaves", which.at);
+  which.at.process->leave(leave_options{duration::max()});  // as an agent does
+}
+
+/// For a host that is retiring, this is a fault: its successor may go away.
+void cluster_operator::restart(host_record& which, time_point returns_at) {
+  if (which.role != host_role::member || !which.is_awake()) return;
+  which.down_until = std::max(which.down_until, returns_at);
+  site_.note_fault();
+  signal(which, host_role::restarting);
+}
+
+/// Nothing is wrong, as far as the operator can see, and enough hosts that stay have just served.
+bool cluster_operator::may_retire(const host_record& which) const {
+  if (!which.is_awake() || resize_ || clients_.is_flooding() ||
+      site_.has_fault_since(site_.now() - clients_.round_takes()))
+    return false;
+  const auto is_away = [](const host_record& each) {
+    return stays(each) && (!each.is_awake() || each.role != host_role::member);
+  };
+  const auto is_ready = [this](const host_record& each) { return stays(each) && clients_.serves(each); };
+  return site_.hosts_where(is_away).empty() && site_.hosts_where(is_ready).size() >= size_;
+}
+
+void cluster_operator::update() {
+  for (host_record& each : site_.hosts) {
+    if (each.role == host_role::to_retire && may_retire(each)) signal(each, host_role::retiring);
+    if (each.role == host_role::draining || each.role == host_role::undraining) call_drain(each);
+    if (each.role == host_role::drained) await_drain(each);
+  }
+  if (resize_) call_resize();
+}
+
+// --- calls ---
+
+/// Returns the host at which to make the call now, or null.
+host_record* cluster_operator::begin_call(open_call& call) {
+  if (!call.at.expired() || site_.now() < call.may_repeat_at) return nullptr;
+  const auto ready = site_.hosts_where([this](const host_record& each) {
+    return each.role == host_role::member && each.is_awake() && clients_.serves(each);
+  });
+  if (ready.empty()) return nullptr;
+  host_record* const at = ready[turn_++ % ready.size()];
+  call.at = at->at.process;
+  return at;
+}
+
+void cluster_operator::end_call(open_call& call) const noexcept {
+  call = {{}, site_.now() + 2s};
+}
+
+void cluster_operator::call_drain(host_record& which) {
+  const node_id id = which.at.directory.id;
+  host_record* const at = id.is_none() ? nullptr : begin_call(drains_[which.at.index]);
+  if (at == nullptr) return;
+  const bool undoes = which.role == host_role::undraining;
+  const auto done = [this, &which, id, undoes](const auto& result) {
+    end_call(drains_[which.at.index]);
+    if (which.at.directory.id == id) on_drain_ended(which, undoes, result.error);
+  };
+  if (site_.plan.shards == 0) return at->at.process->drain(id, {.undo = undoes}, done);
+  using kind = chains::operator_calls::kind;
+  chains_process::of(at->at).begin(
+      {undoes ? kind::cancel_drain : kind::drain, at->at.process->modules().now() + 1min, id}, done);
+}
+
+void cluster_operator::on_drain_ended(host_record& which, bool undoes, std::error_code error) {
+  if (which.role != (undoes ? host_role::undraining : host_role::draining)) return;
+  if (error == errc::last_copy || (undoes && !error)) which.role = undoes ? host_role::member : host_role::undraining;
+  if (!error && !undoes) which.role = host_role::drained;
+}
+
+/// "Call `async_wait_settled` before you stop the node." With shards, a driver sequences that call. So the operator
+/// waits until no view lists the node, as `artillery drain` does.
+void cluster_operator::await_drain(host_record& which) {
+  const node_id id = which.at.directory.id;
+  if (site_.plan.shards != 0) {
+    std::vector<chain_choice> chains = site_.data_chains();
+    chains.emplace_back();
+    const auto lists_it = [&](chain_choice each) {
+      const replication::view chain = site_.chosen_view(each);
+      return detail::lists_node(chain.replicas, id) || detail::lists_node(chain.voters, id);
+    };
+    if (std::ranges::none_of(chains, lists_it)) finish_drain(which);
+    return;
+  }
+  host_record* const at = begin_call(drains_[which.at.index]);
+  if (at == nullptr) return;
+  at->at.process->with_core([](detail::node_core& core, detail::call_id call) { core.wait_settled(call, 1min); },
+                            [this, &which, id](const detail::call_result& result) {
+                              end_call(drains_[which.at.index]);
+                              if (!result.error && which.at.directory.id == id) finish_drain(which);
+                            });
+}
+
+void cluster_operator::finish_drain(host_record& which) {
+  site_.cluster.note("drained", which.at);
+  which.role = host_role::unused;
+  site_.destroy_directory(which, {promise::drain});
+}
+
+void cluster_operator::call_resize() {
+  host_record* const at = begin_call(resize_.value());
+  if (at == nullptr) return;
+  at->at.process->resize(size_, {.wait = true}, [this](const detail::call_result& result) {
+    end_call(resize_.value());
+    if (!result.error) resize_.reset();
+  });
+}
+
+std::string cluster_operator::unfinished() const {
+  if (resize_) return "the resize to " + std::to_string(size_) + " does not end";
+  for (const host_record& each : site_.hosts) {
+    switch (each.role) {
+      case host_role::to_retire: return "too few hosts serve to retire " + each.name();
+      case host_role::retiring:
+      case host_role::restarting: return "the leave of " + each.name() + " does not end";
+      case host_role::drained:
+      case host_role::draining: return "the drain of " + each.name() + " does not end";
+      case host_role::undraining: return "the drain of " + each.name() + " cannot be undone";
+      default: break;
+    }
+  }
+  return {};
+}
+
+}  // namespace artillery::sim::operations

@@ -1,0 +1,158 @@
+#include "worlds/operations/expected_failures.hpp"
+
+#include <algorithm>
+
+// The only list of the faults that the generator finds, and that are not fixed yet. `./dev sim expected` runs the
+// seeds. The change that fixes a fault deletes its entry, and keeps the fault as a mutant.
+
+namespace artillery::sim::operations {
+
+namespace {
+
+using enum circumstance;
+
+std::vector<expected_failure> failures_of_life_cycle() {
+  return {
+      {"queries_blind_life_cycle",
+       {promise::leave, promise::copies, promise::recovery, promise::fullest_copy},
+       queries_exhausted,
+       "The surveys of a node share their places with the application's queries, and count silence as an answer.",
+       10868},
+      {"leave_gives_up",
+       {promise::leave},
+       leave_timer_expired,
+       "A hidden timer ends the wait of a leaving node before its successor has the copy and the vote.",
+       10647},
+      {"leave_forgets_successor",
+       {promise::leave},
+       fault_during_leave,
+       "A leaving node takes a silent successor for none, and releases its copy or its vote.",
+       11707},
+      {"resize_blocks_leave",
+       {promise::recovery},
+       resize_during_leave,
+       "A shrinking chain drops each learner as surplus, and a leaving replica admits it again as its successor.",
+       11058},
+      {"copies_fill_disks",
+       {promise::room},
+       new_copies_on_disk,
+       "Drains and repairs put copies on disks that then have no room for writes.",
+       11009},
+      {"recovery_ignores_slow_node",
+       {promise::fullest_copy},
+       holder_stalled,
+       "A recovery asks once, and counts silence as the lack of a copy.",
+       10019},
+      {"reverted_disk_wins",
+       {promise::durability},
+       directory_reverted,
+       "The last replica of a chain restarts it without comparing its copy with those of the running nodes.",
+       10471},
+      {"twins_evict_each_other",
+       {promise::identity},
+       twin_running,
+       "The later process of a node always wins, and the loser does not remember that.",
+       10976},
+      {"crash_loop_is_not_replaced",
+       {promise::copies},
+       host_flaps,
+       "Each return of a node resets the time after which the planner replaces it.",
+       11898},
+  };
+}
+
+std::vector<expected_failure> failures_of_chains() {
+  return {
+      {"busy_witness_stops_chain",
+       {promise::failover},
+       witness_busy,
+       "A witness drops the questions beyond its limit, so no accuser gets the equal answers that it waits for.",
+       1385855},
+      {"damaged_replica_drops_intact_ones",
+       {promise::recovery, promise::copies},
+       last_copy_damaged,
+       "A replica drops silent peers even if its own store is damaged. It can then give none of them a copy.",
+       11224},
+      {"overload_collapses",
+       {promise::overload},
+       outcomes_unknown,
+       "The client sends its oldest write first, even if no time is left for the answer.",
+       10877},
+      {"large_packets_block_writes",
+       {promise::failover},
+       large_packets_lost,
+       "No rule removes or repairs a host whose path loses only large packets.",
+       10297},
+      {"paused_machine_reads_stale",
+       {promise::linearizability},
+       clock_stopped,
+       "Shards cannot run without leases, and a lease outlasts a pause that the clock does not show.",
+       10846},
+      {"barrier_passes_before_adoption",
+       {promise::linearizability},
+       adoption_pending,
+       "Entries wait for a known adopter, but barriers do not.",
+       10084},
+      {"entries_fail_as_group",
+       {promise::recovery, promise::failover},
+       group_failed,
+       "A group of entries that has failed is retried as the same group.",
+       11044},
+  };
+}
+
+std::vector<expected_failure> failures_of_membership() {
+  return {
+      {"firewall_blocks_messages",
+       {promise::messages},
+       receiver_firewalled,
+       "A message needs a connection that its sender opens.",
+       11177},
+      {"new_address_stops_messages",
+       {promise::messages},
+       address_changed,
+       "Each new message extends the deadline of the connection to the former address.",
+       11347},
+      {"steady_senders_hold_streams",
+       {promise::messages},
+       streams_exhausted,
+       "Steady senders keep all streams that a member accepts.",
+       11876},
+      {"bulk_blocks_other_topics",
+       {promise::messages},
+       bulk_in_flight,
+       "All topics of a member wait in one line.",
+       10577},
+      {"open_queries_block_others",
+       {promise::queries},
+       queries_exhausted,
+       "A query that was read but not answered keeps its place until its timeout.",
+       11088},
+      {"first_events_lost",
+       {promise::events},
+       first_events,
+       "A sender's events count only from the moment at which the receiver learns of it.",
+       11959},
+  };
+}
+
+}  // namespace
+
+const std::vector<expected_failure>& expected_failures() {
+  static const std::vector<expected_failure> all = [] {
+    std::vector<expected_failure> joined;
+    for (const auto& part : {failures_of_life_cycle(), failures_of_chains(), failures_of_membership()})
+      joined.insert(joined.end(), part.begin(), part.end());
+    return joined;
+  }();
+  return all;
+}
+
+const expected_failure* find_expected(promise broken, const circumstances& observed) {
+  const auto found = std::ranges::find_if(expected_failures(), [&](const expected_failure& each) {
+    return each.breaks.contains(broken) && observed.contains(each.when);
+  });
+  return found == expected_failures().end() ? nullptr : &*found;
+}
+
+}  // namespace artillery::sim::operations

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string_view>
+#include <vector>
+
+#include "worlds/operations/promises.hpp"
+
+namespace artillery::sim::operations {
+
+/// What the world has observed around a broken promise. It only selects the expected failure: no check depends on it.
+enum class circumstance : std::uint8_t {
+  fault_during_leave,   ///< a fault began between the signal and the exit
+  leave_timer_expired,  ///< the node stopped waiting for its successor
+  queries_exhausted,    ///< a node had reached a limit on queries
+  streams_exhausted,    ///< a node had reached the limit on accepted streams
+  witness_busy,         ///< a node had reached the limit on questions to a witness
+  last_copy_damaged,    ///< the only replica of a chain is one whose store was damaged
+  holder_stalled,       ///< a node with the lost write was briefly silent
+  directory_reverted,   ///< all hosts were running, and one of them with an older directory
+  resize_during_leave,
+  twin_running,
+  host_flaps,  ///< one host keeps crashing or pausing
+  large_packets_lost,
+  clock_stopped,
+  new_copies_on_disk,  ///< the disk would have had room without them
+  outcomes_unknown,    ///< most failed writes ended with `outcome_unknown`
+  address_changed,     ///< while both processes ran
+  receiver_firewalled,
+  bulk_in_flight,  ///< larger messages to the same member were waiting
+  first_events,    ///< the receiver has none of the sender's events from before the missing one
+  adoption_pending,
+  group_failed  ///< a state machine has thrown because of the grouping of valid entries
+};
+using circumstances = std::set<circumstance>;
+
+/// A known fault of the product. A run that breaks one of its promises under its circumstance does not fail.
+struct expected_failure {
+  std::string_view name;
+  std::set<promise> breaks;
+  circumstance when;
+  std::string_view cause;
+  std::uint64_t seed;  ///< shows it; replace it if the generator's draws change
+};
+
+[[nodiscard]] const std::vector<expected_failure>& expected_failures();
+/// Returns the first one that matches, or null.
+[[nodiscard]] const expected_failure* find_expected(promise broken, const circumstances& observed);
+
+}  // namespace artillery::sim::operations

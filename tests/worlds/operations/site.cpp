@@ -1,0 +1,230 @@
+#include "worlds/operations/site.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "chains/knobs.hpp"
+#include "membership/knobs.hpp"
+#include "node/knobs.hpp"
+
+namespace artillery::sim::operations {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+std::vector<node_config> configs_of(const plan& drawn) {
+  std::vector<node_config> all(plan::hosts_max);
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    all[i].name = all[i].directory = "n" + std::to_string(i);
+    all[i].expect = drawn.size;
+    all[i].replace_after = drawn.replace_after;
+    if (!drawn.has_leases) all[i].leases = replication::lease_mode::none;
+    if (drawn.shards != 0) all[i].chains = {drawn.shards, true, nullptr};
+  }
+  return all;
+}
+
+bool knows_chain(const simulated_directory& of) noexcept {
+  return of.genesis != 0 || (of.vote && of.vote->is_founded());
+}
+
+}  // namespace
+
+site::site(std::uint64_t seed, const operations::plan& drawn)
+    : plan{drawn}, world{seed}, knobs{world, drawn.knobs}, cluster{world, configs_of(drawn), random_for("machines")} {
+  detail::random of_engines = random_for("engines");
+  for (machine& each : cluster.machines()) {
+    hosts.emplace_back(each);
+    each.has_engine = of_engines.chance(2, 3) && plan.has_engines;
+    each.on_deletion = [](chain_choice) {};  // it would replay all logs
+  }
+  if (plan.has_slew) cluster.hosts().draw_clocks(cluster.machines());
+  if (plan.shards != 0) add_shards();
+}
+
+site::~site() {
+  for (host_record& each : hosts) each.at.process.reset();
+}
+
+void site::add_shards() {
+  chains::config config;
+  config.count = plan.shards;
+  config.copies = plan.size;
+  config.lease = 300ms;  // the default with a root chain
+  config.replace_after = plan.replace_after;
+  table_checks_.emplace(world, cluster);
+  table_.emplace(world, *table_checks_, random_for("table"));
+  shards_.emplace(chains_site{world, cluster, *table_checks_, *table_, config});
+  cluster.make_chains = [this, random = random_for("shards")](machine& at) mutable {
+    return std::make_unique<chains_process>(shards_.value(), at, detail::random{random.next()});
+  };
+}
+
+bool site::advance(duration length) {
+  return advance_until([] { return false; }, length);
+}
+
+bool site::advance_until(const std::function<bool()>& is_done, duration length_max) {
+  constexpr std::uint64_t events_max = 60'000'000;  // about a minute of CPU time
+  const auto is_too_long = [this] { return world.counters().events > events_max; };
+  world.run_until([&] { return verdicts.is_over() || is_too_long() || is_done(); }, length_max);
+  if (is_too_long())
+    verdicts.abort("the run is too long: it has not ended after " + std::to_string(events_max) + " events");
+  return !verdicts.is_over();
+}
+
+void site::repeat(duration pause, std::function<bool()> what) {
+  world.schedule(now() + pause, [this, pause, next = std::move(what)] {
+    if (next()) repeat(pause, next);
+  });
+}
+
+std::vector<host_record*> site::hosts_where(const std::function<bool(const host_record&)>& holds) {
+  std::vector<host_record*> found;
+  for (host_record& each : hosts) {
+    if (holds(each)) found.push_back(&each);
+  }
+  return found;
+}
+
+host_record* site::next_running(const host_record* last) {
+  const auto running = hosts_where([](const host_record& each) { return each.at.process != nullptr; });
+  const auto next = std::ranges::find_if(
+      running, [last](const host_record* each) { return last != nullptr && each->at.index > last->at.index; });
+  if (next != running.end()) return *next;
+  return running.empty() ? nullptr : running.front();
+}
+
+std::vector<chain_choice> site::data_chains() const {
+  if (plan.shards == 0) return {std::nullopt};
+  std::vector<chain_choice> all;
+  for (std::size_t i = 0; i < plan.shards; ++i) all.emplace_back(i);
+  return all;
+}
+
+replication::view site::chosen_view(chain_choice chain) {
+  return (chain ? cluster.checks_of_chains()[*chain] : cluster.checks()).newest_view();
+}
+
+// --- processes and directories ---
+
+/// A new host gets the name and the address of a destroyed one only if no other is left.
+host_record* site::take_host(host_role role) {
+  auto unused = hosts_where([](const host_record& each) { return each.role == host_role::unused; });
+  if (unused.empty()) return nullptr;
+  host_record* const taken = *std::ranges::min_element(unused, {}, &host_record::was_used);
+  taken->role = role;
+  taken->was_used = true;
+  return taken;
+}
+
+void site::supervise() {
+  for (host_record& each : hosts) {
+    if (each.has_process && each.at.process == nullptr) on_exit(each);
+    if (each.at.process == nullptr && may_start(each)) cluster.start(each.at);
+    each.has_process = each.at.process != nullptr;
+  }
+}
+
+/// The manual warns that `expect` empty nodes bootstrap a chain of their own if they do not reach the existing one.
+bool site::may_start(const host_record& which) {
+  if (which.role == host_role::unused || which.down_until > now()) return false;
+  if (knows_chain(which.at.directory) || chosen_view({}).epoch == 0) return true;
+  const auto is_new = [](const host_record& each) {
+    return each.at.process != nullptr && !knows_chain(each.at.directory);
+  };
+  return hosts_where(is_new).size() + 1 < plan.size;
+}
+
+/// The process has ended by itself.
+void site::on_exit(host_record& which) {
+  constexpr std::size_t evictions_max = 3;
+  which.has_process = false;
+  if (which.role == host_role::restarting) {
+    which.role = host_role::member;
+  } else if (which.role == host_role::retiring) {
+    destruction why{promise::leave};
+    const time_point since = which.signalled_at;
+    if (has_fault_since(since)) why.observed.insert(circumstance::fault_during_leave);
+    if (are_queries_exhausted_since(since)) why.observed.insert(circumstance::queries_exhausted);
+    if (knobs.was_reached_since(detail::knobs::successor_wait, since) ||
+        knobs.was_reached_since(chains::knobs::departure_wait, since))
+      why.observed.insert(circumstance::leave_timer_expired);
+    which.role = host_role::unused;
+    destroy_directory(which, why);
+  } else {
+    cluster.note("evictions", which.at);
+    which.down_until = now() + 2s;  // as in the packaged service
+    const bool has_twin = std::ranges::count(hosts, host_role::twin, &host_record::role) != 0;
+    if (++evictions_ > evictions_max && has_twin)
+      verdicts.breach(promise::identity, which.name() + " and its twin keep evicting each other",
+                      {circumstance::twin_running});
+  }
+}
+
+/// A node that was killed during its leave has not left, so the operator repeats the signal after its start.
+void site::kill(host_record& which, bool loses_power) {
+  if (which.has_process && which.at.process == nullptr) on_exit(which);
+  if (which.role == host_role::retiring) which.role = host_role::to_retire;
+  if (which.role == host_role::restarting) which.role = host_role::member;
+  which.has_process = false;
+  cluster.kill(which.at, loses_power);
+}
+
+void site::destroy_directory(host_record& which, const destruction& why) {
+  kill(which, true);
+  const node_id former = which.at.directory.id;
+  cluster.lose_directory(which.at);
+  which.at.ailments = {};
+  const auto has_it = [&former](const host_record& each) { return each.at.directory.id == former; };
+  if (hosts_where(has_it).empty()) destroyed_.emplace(former, destruction{why.allowed_by, why.observed, now()});
+  on_destroyed(why);
+}
+
+void site::put_directory(host_record& which, const simulated_directory& image) {
+  kill(which, true);
+  cluster.put_back(which.at, image);
+  if (const auto& log = which.at.directory.log) which.at.place_on_disk({}, *log);
+  for (const auto& [chain, folder] : which.at.directory.chains) which.at.place_on_disk(chain, *folder.log);
+  rollbacks.push_back(std::max(now(), which.down_until));
+}
+
+// --- ground truth ---
+
+/// The cause is the last release. If a fault has a part in the loss, it is the cause instead: the operator could not
+/// know that the released hosts were needed.
+std::optional<destruction> site::loss_among(const std::vector<replication::member>& nodes, std::size_t needed) const {
+  std::vector<destruction> gone;
+  for (const replication::member& each : nodes) {
+    if (const auto found = destroyed_.find(each.id.node); found != destroyed_.end()) gone.push_back(found->second);
+  }
+  if (gone.empty() || nodes.size() - gone.size() >= needed) return std::nullopt;
+  destruction cause =
+      *std::ranges::max_element(gone, {}, [](const destruction& each) { return std::pair{!each.allowed_by, each.at}; });
+  for (const destruction& each : gone) cause.observed.insert(each.observed.begin(), each.observed.end());
+  return cause;
+}
+
+std::optional<destruction> site::permanent_loss() {
+  std::vector<replication::view> views{chosen_view({})};
+  // The voters may have accepted a hand-over that no replica has adopted.
+  for (const host_record& each : hosts) {
+    const auto& vote = each.at.directory.vote;
+    if (vote && vote->value.epoch > views.front().epoch) views.push_back(vote->value);
+  }
+  for (std::size_t i = 0; i < plan.shards; ++i) views.push_back(chosen_view(i));
+  for (const replication::view& each : views) {
+    if (auto cause = loss_among(each.voters, each.voters.size() / 2 + 1)) return cause;
+    if (auto cause = loss_among(each.replicas, 1)) return cause;
+  }
+  return std::nullopt;
+}
+
+bool site::are_queries_exhausted_since(time_point since) const {
+  return knobs.was_reached_since(membership::knobs::queries_max, since) ||
+         knobs.was_reached_since(membership::knobs::queries_heard_max, since);
+}
+
+}  // namespace artillery::sim::operations

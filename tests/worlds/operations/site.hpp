@@ -1,0 +1,135 @@
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "worlds/chains/chains_process.hpp"
+#include "worlds/nodes/node_process.hpp"
+#include "worlds/operations/host_disk.hpp"
+#include "worlds/operations/plan.hpp"
+#include "worlds/operations/verdicts.hpp"
+
+namespace artillery::sim::operations {
+
+/// What the operator intends with a host.
+enum class host_role : std::uint8_t {
+  unused,
+  member,
+  to_retire,   ///< gets its signal as soon as enough other hosts serve
+  retiring,    ///< has got its signal, and is destroyed after its exit
+  restarting,  ///< has got its signal, and starts again after its exit
+  draining,    ///< the operator repeats the call until it succeeds or is refused
+  undraining,  ///< the drain was refused, but an earlier attempt may have had an effect
+  drained,     ///< the call has succeeded, and the host is destroyed when its replicas and its vote have moved
+  twin         ///< runs with a copy of another host's directory
+};
+
+/// The ground truth about one host.
+struct host_record {
+  explicit host_record(machine& of) : at{of}, disk{of} {}
+
+  machine& at;
+  host_disk disk;
+  host_role role = host_role::unused;
+  bool was_used = false;
+  bool has_process = false;   ///< as of the supervisor's last look
+  time_point down_until{};    ///< the supervisor starts no process before this time
+  time_point signalled_at{};  ///< for its present leave
+  time_point silent_from{};   ///< beginning of its last time without a process or without a working network
+  time_point silent_until{};  ///< the end of that; the present while it lasts
+  time_point firewalled_until{};
+  time_point moved_at{};  ///< last change of its address
+
+  /// Whether its process runs and is not paused.
+  [[nodiscard]] bool is_awake() const noexcept { return at.process != nullptr && !at.process->modules().is_paused(); }
+  [[nodiscard]] bool is_leaving() const noexcept {
+    return role == host_role::retiring || role == host_role::restarting;
+  }
+  [[nodiscard]] bool is_in_cluster() const noexcept { return role != host_role::unused && role != host_role::twin; }
+  [[nodiscard]] const std::string& name() const noexcept { return at.config.name; }
+};
+
+/// Why a directory no longer exists.
+struct destruction {
+  std::optional<promise> allowed_by;  ///< none: a fault has destroyed it
+  circumstances observed{};
+  time_point at{};  ///< set by `site::destroy_directory`
+};
+
+/// The hosts of a run with their supervisors, and the ground truth that the checks use.
+///
+/// `node_cluster` also feeds the checks of the scripted worlds. The generator ignores them, since they know the
+/// product's timers.
+class site {
+public:
+  site(std::uint64_t seed, const operations::plan& drawn);
+  site(const site&) = delete;
+  site& operator=(const site&) = delete;
+  ~site();
+
+  [[nodiscard]] time_point now() const noexcept { return world.now(); }
+  [[nodiscard]] detail::random random_for(std::string_view name) const { return detail::random{world.seed_for(name)}; }
+  /// Runs the world. Returns false if the run is over.
+  bool advance(duration length);
+  bool advance_until(const std::function<bool()>& is_done, duration length_max);
+  /// Calls `what` after each pause, as long as it returns true.
+  void repeat(duration pause, std::function<bool()> what);
+  [[nodiscard]] std::vector<host_record*> hosts_where(const std::function<bool(const host_record&)>& holds);
+  /// Returns the next host after `last` that has a process, in a circle. Null if there is none.
+  [[nodiscard]] host_record* next_running(const host_record* last);
+  /// The chains with the users' keys.
+  [[nodiscard]] std::vector<chain_choice> data_chains() const;
+  /// Returns the newest view that a replica has adopted, or that the table has.
+  [[nodiscard]] replication::view chosen_view(chain_choice chain);
+
+  // --- processes and directories ---
+  /// Gives an unused host this role, and an empty directory. Returns null if there is none.
+  host_record* take_host(host_role role);
+  /// Starts the processes that are due, and handles those that have exited.
+  void supervise();
+  void kill(host_record& which, bool loses_power);
+  void destroy_directory(host_record& which, const destruction& why);
+  void put_directory(host_record& which, const simulated_directory& image);
+
+  // --- ground truth ---
+  /// A fault, or a load that counts as one, is active now.
+  void note_fault() noexcept { faults_until_ = now(); }
+  [[nodiscard]] bool has_fault_since(time_point since) const noexcept { return faults_until_ >= since; }
+  /// Returns why a majority or all replicas of a chain no longer exist, if that is so.
+  [[nodiscard]] std::optional<destruction> permanent_loss();
+  [[nodiscard]] bool are_queries_exhausted_since(time_point since) const;
+
+  const operations::plan& plan;
+  sim::world world;
+  knob_settings knobs;
+  operations::verdicts verdicts{world};
+  node_cluster cluster;
+  std::deque<host_record> hosts;
+
+  std::function<void(const destruction&)> on_destroyed;
+  std::vector<time_point> rollbacks;  ///< when an older directory or a copy began to run
+  std::vector<std::pair<node_id, chain_choice>> damaged_stores;
+  time_point clock_stopped_until{};
+
+private:
+  void add_shards();
+  void on_exit(host_record& which);
+  [[nodiscard]] bool may_start(const host_record& which);
+  [[nodiscard]] std::optional<destruction> loss_among(const std::vector<replication::member>& nodes,
+                                                      std::size_t needed) const;
+
+  std::optional<table_checks> table_checks_;
+  std::optional<simulated_table> table_;
+  std::optional<chains_site> shards_;
+  std::map<node_id, destruction> destroyed_;
+  time_point faults_until_{};
+  std::size_t evictions_ = 0;
+};
+
+}  // namespace artillery::sim::operations
