@@ -569,3 +569,42 @@ TEST_CASE("questions about many services are sent in messages that others accept
   CHECK(link.sent.size() > 1);
   CHECK(std::ranges::count(link.sent, dns_message{}) == 0);  // what cannot be decoded
 }
+
+TEST_CASE("after random calls and changes of links, each host that browses sees the announced services",
+          "[discovery][mdns]") {
+  const std::uint64_t seed = GENERATE(range(std::uint64_t{1}, std::uint64_t{21}));
+  INFO("seed " << seed);
+  artillery::detail::random random{seed};
+  lan link{0, seed};
+  const std::vector<host*> hosts{&link.add(), &link.add(), &link.add()};
+  std::vector<bool> announces(hosts.size());
+  const auto name_at = [](std::size_t index) { return "service " + std::to_string(index); };
+  for (int step = 0; step < 30; ++step) {
+    const auto index = static_cast<std::size_t>(random.below(hosts.size()));
+    host& one = *hosts[index];
+    const std::uint64_t kind = random.below(6);
+    if (kind <= 1) announces[index] = kind == 0;
+    if (kind == 0) one.announce(a_service(name_at(index), "http", index + 1));
+    if (kind == 1) one.withdraw(index + 1);
+    if (kind == 2) one.browse("http");
+    if (kind == 3) {
+      one.core.stop_browse("http");
+      one.services.clear();
+    }
+    if (kind >= 4)
+      one.core.links_changed(kind == 4 ? std::vector<mdns_link>{} : std::vector{one.link()}, link.now, one);
+    link.pass(milliseconds{1U << random.below(12)});
+  }
+  for (host* one : hosts) {
+    one->core.links_changed({one->link()}, link.now, *one);
+    one->browse("http");
+  }
+  link.pass(seconds{4600});  // the longest time to live, in case a host could not say goodbye
+  for (std::size_t browser = 0; browser < hosts.size(); ++browser) {
+    std::vector<std::string> expected;
+    for (std::size_t other = 0; other < hosts.size(); ++other) {
+      if (other != browser && announces[other]) expected.push_back(name_at(other));
+    }
+    CHECK(hosts[browser]->sees() == expected);
+  }
+}

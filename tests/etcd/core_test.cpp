@@ -1,7 +1,10 @@
 #include "etcd/core.hpp"
 
+#include <algorithm>
 #include <map>
+#include <set>
 
+#include "base/random.hpp"
 #include "etcd/calls.hpp"
 
 using namespace etcd_test;
@@ -186,4 +189,33 @@ TEST_CASE("a call beyond the limit is refused at once", "[etcd]") {
   for (call_id id = 0; id <= core::calls_max; ++id) etcd.start(id);
   CHECK(etcd.replies.size() == 1);
   CHECK(etcd.replies.at(core::calls_max).error == errc::would_overflow);
+}
+
+TEST_CASE("under random results, each call ends once and in time, and no write can arrive twice", "[etcd]") {
+  const std::uint64_t seed = GENERATE(range(std::uint64_t{1}, std::uint64_t{51}));
+  INFO("seed " << seed);
+  artillery::detail::random random{seed};
+  played_core etcd;
+  call_id calls = 0;
+  std::size_t ended = 0;
+  std::set<std::string> arrived_writes;
+  const auto end_request = [&](std::size_t request) {
+    const std::uint64_t kind = random.below(4);
+    const http_request& sent = etcd.sent[request];
+    if (kind != 0 && sent.is_sent_once) CHECK(arrived_writes.insert(sent.body).second);
+    if (std::ranges::count(etcd.cancelled, sent.id) != 0) return;
+    if (kind == 0) etcd.refuse_connection(request);
+    if (kind == 1) etcd.end(request, {.fault = http_fault::broken});
+    if (kind >= 2) etcd.answer(request, static_cast<int>(random.between(5, 9)));
+  };
+  for (int step = 0; step < 60; ++step) {
+    const std::uint64_t kind = random.below(5);
+    if (kind <= 1) ++calls;
+    if (kind == 0) etcd.start(calls);
+    if (kind == 1) etcd.start(calls, table_write{.changes = {{"a", std::to_string(calls)}}});
+    if (kind >= 2 && ended < etcd.sent.size()) end_request(ended++);
+    etcd.pass(std::chrono::milliseconds{1U << random.below(10)});
+  }
+  etcd.pass(2s);
+  CHECK(etcd.replies.size() == calls);
 }

@@ -4,7 +4,9 @@ if(ARTILLERY_SANITIZE)
 endif()
 
 artillery_test(rules_tests
-  SOURCES architecture.cpp architecture_test.cpp exemptions.cpp scopes.cpp source_text.cpp tree_test.cpp)
+  SOURCES architecture.cpp architecture_test.cpp core_inputs.cpp exemptions.cpp scopes.cpp source_text.cpp tree_test.cpp
+    undrawn_inputs.cpp ../worlds/operations/promises.cpp)
+target_include_directories(rules_tests PRIVATE "${PROJECT_SOURCE_DIR}/include")
 target_compile_definitions(rules_tests PRIVATE ARTILLERY_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
 # Checks that each public header compiles alone. For each header there is a source file that includes nothing else.

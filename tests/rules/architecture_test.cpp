@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "catch.hpp"
+#include "rules/core_inputs.hpp"
 
 // Each rule must report a deliberate violation with its file, line and rule name. It must accept similar code that is
 // allowed. Without these tests a rule could pass because it checks nothing.
@@ -350,4 +351,27 @@ TEST_CASE("an exemption applies only to its rule and file, and is reported when 
   CHECK(
       rules::unneeded({{"src/replication/store/memory_store.hpp", lock}, {"src/base/clock.cpp", "#include <ctime>\n"}})
           .size() == all - 2);
+}
+
+TEST_CASE("an input of a core is reported unless a world that names the core calls it", "[rules]") {
+  const rules::source_file core{"src/queue/core.hpp", R"(
+class core {
+public:
+  core(int size);
+  void push(std::pair<int, int> item, int priority = 0) { sort(); }
+  int pop();
+  void clear(bool frees);
+  void close();
+  [[nodiscard]] int size() const;
+  static bool check(int size);
+
+private:
+  void sort();
+};)"};
+  const rules::source_file world{"tests/worlds/queue/world.cpp",
+                                 "void run(queue::core& q) { q.push({1, 2}); q.clear(); /* q.close() */ }"};
+  const rules::source_file other_world{"tests/worlds/stack/world.cpp", "void run(stack& s) { s.pop(); }"};
+  const rules::source_file test{"tests/queue/test.cpp", "void run(queue::core& q) { q.pop(); }"};
+  CHECK(rules::uncalled_inputs({core, world, other_world, test}) ==
+        std::vector<std::string>{"src/queue/core.hpp: clear", "src/queue/core.hpp: close", "src/queue/core.hpp: pop"});
 }

@@ -8,6 +8,8 @@
 
 #include "catch.hpp"
 #include "rules/architecture.hpp"
+#include "rules/core_inputs.hpp"
+#include "worlds/operations/promises.hpp"
 
 namespace {
 
@@ -51,6 +53,41 @@ TEST_CASE("every exemption from a rule is needed by some file", "[rules]") {
   }
   INFO(text);
   CHECK(text.empty());
+}
+
+TEST_CASE("a simulated world calls each public input of each core", "[rules]") {
+  std::vector<rules::source_file> files = sources_of(ARTILLERY_SOURCE_DIR);
+  const std::vector<std::string> uncalled = rules::uncalled_inputs(files);
+  const auto covers = [](const rules::undrawn_input& listed, const std::string& input) {
+    return listed.input.ends_with('*') ? input.starts_with(listed.input.substr(0, listed.input.size() - 1))
+                                       : input == listed.input;
+  };
+  for (const std::string& input : uncalled) {
+    if (std::ranges::none_of(rules::undrawn_inputs(), [&](const auto& listed) { return covers(listed, input); }))
+      FAIL_CHECK("[inputs] " << input
+                             << ": no world calls it; draw it, for example in tests/worlds/operations/rare_calls.cpp");
+  }
+  for (const rules::undrawn_input& listed : rules::undrawn_inputs()) {
+    INFO("a world calls " << listed.input << ": delete its entry in undrawn_inputs.cpp");
+    CHECK(std::ranges::any_of(uncalled, [&](const std::string& input) { return covers(listed, input); }));
+  }
+}
+
+TEST_CASE("the manual has the words of each promise and exemption of the generator", "[rules]") {
+  namespace operations = artillery::sim::operations;
+  std::vector<operations::quotation> all;
+  all.reserve(operations::promises + operations::exemptions);
+  for (std::size_t i = 0; i < operations::promises; ++i) all.push_back(source_of(static_cast<operations::promise>(i)));
+  for (std::size_t i = 0; i < operations::exemptions; ++i)
+    all.push_back(source_of(static_cast<operations::exemption>(i)));
+  for (const auto& [page, words] : all) {
+    std::string text = content_of(fs::path{ARTILLERY_SOURCE_DIR} / page);
+    std::ranges::replace(text, '\n', ' ');
+    text.erase(std::unique(text.begin(), text.end(), [](char one, char next) { return one == ' ' && next == ' '; }),
+               text.end());
+    INFO(page << " lacks the words of tests/worlds/operations/promises.cpp: " << words);
+    CHECK((!words.empty() && text.find(words) != std::string::npos));
+  }
 }
 
 TEST_CASE("compat.hpp lists the replacement of each deprecated name", "[rules]") {
