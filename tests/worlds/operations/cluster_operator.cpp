@@ -172,7 +172,10 @@ void cluster_operator::await_drain(host_record& which) {
 void cluster_operator::finish_drain(host_record& which) {
   site_.cluster.note("drained", which.at);
   which.role = host_role::unused;
-  site_.destroy_directory(which, {promise::drain});
+  destruction why{promise::drain};
+  const std::optional<destruction> loss = site_.permanent_loss();
+  if (site_.plan.shards != 0 && loss && !loss->allowed_by) why.observed.insert(circumstance::shard_lost);
+  site_.destroy_directory(which, why);
 }
 
 void cluster_operator::call_resize() {

@@ -19,6 +19,7 @@ enum class circumstance : std::uint8_t {
   last_copy_damaged,    ///< the only replica of a chain is one whose store was damaged
   holder_stalled,       ///< a node with the lost write was briefly silent
   directory_reverted,   ///< all hosts were running, and one of them with an older directory
+  shard_lost,           ///< a fault had destroyed all its replicas before the drain ended
   resize_during_leave,
   twin_running,
   host_flaps,  ///< one host keeps crashing or pausing
