@@ -2,6 +2,7 @@
 #include "artillery/node/types.hpp"
 #include "catch.hpp"
 #include "chains/core.hpp"
+#include "chains/reports.hpp"
 #include "replication/views/next_view.hpp"
 #include "worlds/chains/ideal_fleet.hpp"
 

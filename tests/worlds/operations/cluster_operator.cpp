@@ -40,7 +40,7 @@ void cluster_operator::begin(const step& what) {
     const auto next = static_cast<std::size_t>(random.between(1, 5));
     if (resize_ || !provide_hosts(next)) return;
     size_ = next;
-    resize_.emplace();
+    resize_ = open_call{};
   } else if (what.kind == step_kind::restart || what.kind == step_kind::shutdown) {
     const duration gap = draw_scale(random, 10ms, 8s);
     const time_point returns_at = site_.now() + gap * std::ssize(chosen) + what.length;

@@ -21,8 +21,7 @@ bool stall_other_host(const site& where, faults& injected, const host_record& ca
   std::erase(others, &caller);
   if (others.empty()) return false;
   random.shuffle(others);
-  if (random.chance(2, 3))
-    std::ranges::stable_partition(others, [](const host_record* each) { return has_copy(*each); });
+  if (random.chance(2, 3)) move_to_front(others, [](const host_record* each) { return has_copy(*each); });
   const step_kind kind = draw_from(random, where.plan.faults_in_recovery);
   injected.begin({.kind = kind, .length = draw_scale(random, 750ms, 3s)}, {others.front()});
   return true;

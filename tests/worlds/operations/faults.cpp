@@ -48,10 +48,10 @@ std::vector<host_record*> faults::choose_victims(const step& what, detail::rando
       [](const host_record*) { return true; }, [&](const host_record* each) { return lists(chain.replicas, each); },
       [&](const host_record* each) { return !lists(chain.replicas, each); },
       [](const host_record* each) { return each->role != host_role::member; }};
-  std::ranges::stable_partition(all, draw_from(random, preferences));
+  move_to_front(all, draw_from(random, preferences));
   // A disk is reverted during maintenance.
   if (what.kind == step_kind::reverted_disk)
-    std::ranges::stable_partition(all, [](const host_record* each) { return each->at.process == nullptr; });
+    move_to_front(all, [](const host_record* each) { return each->at.process == nullptr; });
   const bool is_single = what.kind >= step_kind::twin && what.kind != step_kind::new_address;
   all.resize(std::min(all.size(), is_single ? 1 : what.hosts));
   return all;

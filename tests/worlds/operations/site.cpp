@@ -32,6 +32,13 @@ bool knows_chain(const simulated_directory& of) noexcept {
 
 }  // namespace
 
+void move_to_front(std::vector<host_record*>& hosts, const std::function<bool(const host_record*)>& is_preferred) {
+  auto others = hosts.begin();
+  for (auto each = hosts.begin(); each != hosts.end(); ++each) {
+    if (is_preferred(*each)) std::rotate(others++, each, each + 1);
+  }
+}
+
 site::site(std::uint64_t seed, const operations::plan& drawn)
     : plan{drawn}, world{seed}, knobs{world, drawn.knobs}, cluster{world, configs_of(drawn), random_for("machines")} {
   detail::random of_engines = random_for("engines");

@@ -55,6 +55,9 @@ struct host_record {
   [[nodiscard]] const std::string& name() const noexcept { return at.config.name; }
 };
 
+/// Keeps the order otherwise. (Not std::stable_partition: clang reports the buffer of libstdc++ as deprecated.)
+void move_to_front(std::vector<host_record*>& hosts, const std::function<bool(const host_record*)>& is_preferred);
+
 /// Why a directory no longer exists.
 struct destruction {
   std::optional<promise> allowed_by;  ///< none: a fault has destroyed it
