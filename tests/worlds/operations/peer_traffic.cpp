@@ -109,7 +109,8 @@ void peer_traffic::on_failed_message(const host_record& from, const host_record&
   if (has_moved(from) || has_moved(to)) observed.insert(circumstance::address_changed);
   if (to.firewalled_until + 10s >= sent_at) observed.insert(circumstance::receiver_firewalled);
   const bulk_transfer& bulk = bulk_[{process_of(from), to.at.index}];
-  if (bulk.open_parts != 0 || bulk.last_part_ended_at >= sent_at) observed.insert(circumstance::bulk_in_flight);
+  // Parts whose calls have timed out may still be in the stream.
+  if (bulk.open_parts != 0 || bulk.last_part_ended_at + 20s >= sent_at) observed.insert(circumstance::bulk_in_flight);
   if (site_.knobs.was_reached_since(membership::knobs::streams_max, sent_at - 10s))
     observed.insert(circumstance::streams_exhausted);
   site_.verdicts.breach(promise::messages,
