@@ -14,7 +14,7 @@ room operations_room() {
             .run = operations::run_seed,
             .operations = {"operations"},
             .head = {{"cluster_hours", {"cluster_seconds"}, 3600, 1}},
-            .floors = {}};
+            .floors = {{"leaves", 1800}, {"drained", 380}, {"recoveries", 55}, {"floods_judged", 15}}};
   made.describe = [](std::uint64_t seed, const sim::run_options& options) {
     return describe(operations::plan_of(seed, options));
   };
