@@ -12,7 +12,7 @@ namespace artillery::detail {
 
 inline constexpr std::string_view tail_request_topic = "artillery.change";
 
-/// `what` adds, removes or readmits a node.
+/// `what` adds, removes or readmits a node. An admission applies only to the newest view that this node knows.
 void request_change(replication::view_change what, node_step& step);
 /// Has one of these nodes admitted beyond the chain's size, unless the chain admits nodes by itself, or one of them has
 /// joined already. `next_at` paces the requests.
