@@ -145,7 +145,8 @@ public:
   /// clock never jumps. Throws `std::logic_error` if `ppm` is above 100,000 or below -100,000.
   void set_clock_drift(host which, std::int32_t ppm);
   /// Stops the host's clock for the time `length`. The clock never makes up for that time. Together with `suspend`,
-  /// this simulates a paused virtual machine.
+  /// this simulates a paused virtual machine. No timer of the host fires meanwhile. Throws `std::logic_error` for an
+  /// unknown host, and unless `length` is between zero and ten years.
   void stop_clock(host which, duration length);
   /// Returns the current time of the host's clock. The result equals `now()` until the clock drifts or stops.
   [[nodiscard]] time_point local_time(host which) const noexcept;
@@ -186,8 +187,9 @@ public:
   /// Deprecated name of `release`.
   void unclog(host from, host to) { release(from, to); }
   /// Exchanges the endpoints of two hosts, while their programs keep running. To give one host a new address, add a
-  /// second one that stays down. Their open streams deliver nothing more, and both ends learn of that only after the
-  /// time `streams_break_after`.
+  /// second one that stays down. Nothing that is sent on their open streams from now on arrives, and both ends learn
+  /// of that only after the time `streams_break_after`. Throws `std::logic_error` unless these are two different hosts,
+  /// and the time is between zero and ten years.
   void swap_addresses(host one, host other, duration streams_break_after);
   /// Sets the faults of all links without individual faults.
   void set_faults(const link_faults& faults);

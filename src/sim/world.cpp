@@ -1,6 +1,9 @@
 #include "artillery/sim.hpp"
 
+#include <chrono>
 #include <set>
+#include <stdexcept>
+#include <string>
 #include <utility>
 
 #include "base/random.hpp"
@@ -10,6 +13,16 @@
 
 namespace artillery::sim {
 namespace {
+
+/// A longer time could overflow a clock.
+void check_length(const std::string& name, duration length) {
+  if (length < duration::zero() || length > std::chrono::years{10})
+    throw std::logic_error{"invalid " + name + ": expected a time between zero and ten years"};
+}
+
+void check_host(host which, std::size_t hosts) {
+  if (which >= hosts) throw std::logic_error{"unknown host " + std::to_string(which) + ": expected a result of add"};
+}
 
 /// Difference between the wall clock and the world's time. Any date will do, if it is the same in every run: 2020-09-13
 /// 12:26:40 UTC at time 0.
@@ -99,6 +112,8 @@ void world::set_clock_drift(host which, std::int32_t ppm) {
   state_->hosts.set_clock_drift(which, ppm);
 }
 void world::stop_clock(host which, duration length) {
+  check_host(which, hosts());
+  check_length("length", length);
   state_->hosts.stop_clock(which, length);
 }
 time_point world::local_time(host which) const noexcept {
@@ -163,6 +178,10 @@ void world::heal() {
 }
 
 void world::swap_addresses(host one, host other, duration streams_break_after) {
+  check_host(one, hosts());
+  check_host(other, hosts());
+  if (one == other) throw std::logic_error{"a host cannot swap addresses with itself: add a second one"};
+  check_length("streams_break_after", streams_break_after);
   state_->transport.swap_addresses(one, other, streams_break_after);
 }
 

@@ -1,5 +1,6 @@
 // Faults of the network beyond loss: clogs, congestion, partitions of every shape, garbage.
 #include <set>
+#include <stdexcept>
 
 #include "catch.hpp"
 #include "sim/recorder.hpp"
@@ -271,4 +272,19 @@ TEST_CASE("after a change of address, datagrams reach the new one, and open stre
   t.world.run_for(2min);
   CHECK(t.at(t.a).links.back().second == link_state::down);
   CHECK(t.at(t.b).links.back().second == link_state::down);
+}
+
+TEST_CASE("a stopped clock and a change of address refuse unknown hosts and impossible times", "[sim][address]") {
+  pair_of_hosts t;
+  const artillery::time_point before = t.world.local_time(t.a);
+  for (const artillery::duration wrong : {artillery::duration{-1}, artillery::duration::max()}) {
+    CHECK_THROWS_AS(t.world.stop_clock(t.a, wrong), std::logic_error);
+    CHECK_THROWS_AS(t.world.swap_addresses(t.a, t.b, wrong), std::logic_error);
+  }
+  CHECK_THROWS_AS(t.world.stop_clock(9, 1s), std::logic_error);
+  CHECK_THROWS_AS(t.world.swap_addresses(t.a, 9, 1s), std::logic_error);
+  CHECK_THROWS_AS(t.world.swap_addresses(9, t.a, 1s), std::logic_error);
+  CHECK_THROWS_AS(t.world.swap_addresses(t.a, t.a, 1s), std::logic_error);
+  CHECK(t.world.local_time(t.a) == before);
+  CHECK(t.world.at(t.b) == address(2));
 }
