@@ -142,10 +142,11 @@ public:
   /// other members, and ends `async_run`.
   ///
   /// A node that the cluster needs first waits until another one has taken its place, for at most `how.timeout()`. It
-  /// is needed for the last complete copy of a chain, the majority of the voters, or `replicas_min`.
-  /// It serves meanwhile. If no running node could take its place, it does not wait: data that is only in its memory is
-  /// then lost. The log and `node_status::leave_remark` explain what the node waits for. The leader of a
-  /// `replicated_log` resigns, so its accepted entries finish. With `how.force()`, the node leaves at once.
+  /// is needed for the majority of the voters, or for the copies of a chain: `replicas_min`, but at least two from a
+  /// size of three on. It serves meanwhile. If no running node could take its place, it does not wait: data that is
+  /// only in its memory is then lost. The log and `node_status::leave_remark` explain what the node waits for. The
+  /// leader of a `replicated_log` resigns, so its accepted entries finish. With `how.force()` or `how.restart()`, the
+  /// node waits for no other one.
   /// With a `replicated_log`, a copy includes a complete machine. So let the log run until this call completes.
   /// That also applies to a node whose log has stopped, and to a spare with entries on disk. The call does not wait if
   /// no replica remains, or if the logs of both nodes have stopped and the other one was complete.
@@ -154,7 +155,8 @@ public:
   /// Completes: when the other members have been notified, at the latest 6 s after the node has stopped waiting for
   /// another copy.
   /// Signature: void(std::error_code).
-  /// Errors, after which the node continues to run: `errc::last_copy` (no other node received a complete copy in time),
+  /// Errors, after which the node continues to run: `errc::last_copy` (at the timeout, it still had the last complete
+  /// copy or a needed vote), `errc::invalid_argument` (`how.restart()` at a node that keeps its data only in memory),
   /// `errc::too_large` (`reason` is longer than `membership::leave_reason_size_max` bytes). `errc::not_running` means
   /// that the node has ended, or is still starting: wait for the event `node_started`, or cancel `async_run`.
   /// Cancellation: all types. Cancellation ends only the wait: the node still leaves.
@@ -504,8 +506,9 @@ public:
   /// The drain survives restarts. One chain stores 31 drains, and then forgets the oldest one of an absent node. A
   /// sharded cluster forgets a drained node that has been absent for `chains::config::replace_after`.
   /// Signature: void(std::error_code, std::string). The text explains each error.
-  /// Errors: errc::unknown_member; errc::last_copy (too few nodes would remain); errc::not_serving (no shared chain is
-  /// in force here); errc::invalid_argument (the timeout is not above 0); errc::unsupported_version (finish the
+  /// Errors: errc::unknown_member; errc::last_copy (too few nodes would remain); errc::disk_full (the other disks have
+  /// no room for the shards); errc::not_serving (no shared chain is in force here);
+  /// errc::invalid_argument (the timeout is not above 0); errc::unsupported_version (finish the
   /// upgrade); errc::timed_out and errc::outcome_unknown (repeat the call); errc::not_running.
   /// Cancellation: none.
   template <class Token>

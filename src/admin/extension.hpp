@@ -28,7 +28,7 @@ struct extension {
   std::function<nlohmann::json()> reload{};
   std::function<nlohmann::json()> authority{};
   /// Leaves the cluster, and then exits. Default: only the node ends.
-  std::function<void(std::string reason, bool force)> leave{};
+  std::function<void(std::string reason, const leave_options& how)> leave{};
   /// Default: changes last until the node ends.
   tag_store tags{};
 

@@ -80,6 +80,7 @@ void front_ends::add_handlers(const std::string& socket) {
   add_object_handlers(dispatcher_, node_, given.value_size_max);
   add_status_handlers(dispatcher_, node_, socket,
                       {.leave = std::bind_front(&front_ends::leave, this),
+                       .await_going = std::bind_front(&front_ends::await_going, this),
                        .is_leaving = [this] { return is_leaving_; },
                        .is_embedded = !host_.leave});
   add_member_handlers(dispatcher_, node_, times_, host_.tags.set ? host_.tags : tags_in_memory(node_),
@@ -126,11 +127,20 @@ void front_ends::note_leaving(bool is_leaving) {
   if (http_) http_->note_leaving(is_leaving);
 }
 
-void front_ends::leave(std::string reason, bool force) {
+void front_ends::note_going(const std::string& lack) {
+  lack_ = lack;
+  for (const auto& each : std::exchange(awaiting_going_, {})) each(lack);
+}
+
+void front_ends::await_going(std::function<void(const std::string&)> done) {
+  lack_ ? done(*lack_) : awaiting_going_.push_back(std::move(done));
+}
+
+void front_ends::leave(std::string reason, const leave_options& how) {
   note_leaving(true);
-  if (host_.leave) return host_.leave(std::move(reason), force);
+  if (host_.leave) return host_.leave(std::move(reason), how);
   log_(log_level::info, "admin", "leaving the cluster, as requested by `artillery leave`");
-  node_.async_leave(std::move(reason), leave_options{duration::max()}.force(force), [](std::error_code) {});
+  node_.async_leave(std::move(reason), how, [](std::error_code) {});
 }
 
 }  // namespace artillery::admin

@@ -1,8 +1,10 @@
 #pragma once
 
 #include <asio/steady_timer.hpp>
+#include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 #include "admin/control/control_server.hpp"
 #include "admin/control/listener.hpp"
 #include "admin/extension.hpp"
@@ -27,13 +29,15 @@ public:
   void start();
   void note(const node_event& event);
   void note_leaving(bool is_leaving);
+  void note_going(const std::string& lack);
   [[nodiscard]] endpoint http_endpoint() const { return http_ ? http_->bound() : endpoint{}; }
 
 private:
   void open_control(const config& settings);
   void open_http(const endpoint& at, bool is_insecure);
   void add_handlers(const std::string& socket);
-  void leave(std::string reason, bool force);
+  void leave(std::string reason, const leave_options& how);
+  void await_going(std::function<void(const std::string&)> done);
 
   const extension host_;
   const log_sink log_;
@@ -47,6 +51,8 @@ private:
   std::optional<http::server> http_;
   asio::steady_timer accept_timer_;  ///< commands are accepted when it expires or is cancelled
   bool is_leaving_ = false;
+  std::optional<std::string> lack_;  ///< set once the node goes
+  std::vector<std::function<void(const std::string&)>> awaiting_going_;
 };
 
 }  // namespace artillery::admin

@@ -97,6 +97,10 @@ void service::on_leaving(bool is_leaving) {
   asio::post(guarded_, [this, is_leaving] { open_->note_leaving(is_leaving); });
 }
 
+void service::on_going(const std::string& lack) {
+  asio::post(guarded_, [this, lack] { open_->note_going(lack); });
+}
+
 void service::on_ended() {
   asio::post(guarded_, [this] { close({}); });
 }

@@ -42,6 +42,7 @@ private:
   void on_event(const node_event& what) override;
   void on_log(log_level level, std::string_view component, std::string_view message) override;
   void on_leaving(bool is_leaving) override;
+  void on_going(const std::string& lack) override;
   void on_ended() override;
   void on_destroyed() override;
 

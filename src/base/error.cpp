@@ -92,7 +92,9 @@ const char* describe(errc code) noexcept {
       return "stored data does not belong to this chain or node; the log or the status names the cause";
     case errc::chain_in_use: return "a replica of the chain answers, so the chain is not restarted";
     case errc::store_failed: return "the replica's store failed; the replica's log says why and for which key";
-    case errc::last_copy: return "no other node has a complete copy of the chain's data; this node continues to run";
+    case errc::last_copy:
+      return "no other node has a complete copy of the chain's data, or the majority needs this vote; this node "
+             "continues to run";
     case errc::unknown_key:
       return "the peer uses another cluster key, or has retired the key of this node: give both the same key file";
     case errc::retired_key: return "the peer uses a key that was retired here: let it use the new key";

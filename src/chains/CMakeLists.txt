@@ -5,7 +5,8 @@ set(core_sources configs.cpp core.cpp diagnosis.cpp fuller_copy.cpp local_health
   rebuild/inventory.cpp rebuild/rebuild_call.cpp rebuild/rebuild_checks.cpp rebuild/rebuild_plan.cpp rebuild/rebuilt_chains.cpp
   routing/merged_calls.cpp routing/merged_scan.cpp routing/slot_rules.cpp
   table/root_rows.cpp table/rows.cpp table/table_authority.cpp table/table_copy.cpp table/table_guard.cpp
-  table/table_writes.cpp backup/replica_swaps.cpp backup/transfer.cpp reports.cpp)
+  table/table_writes.cpp backup/replica_swaps.cpp backup/transfer.cpp reports.cpp
+  placement/disk_room.cpp placement/service_record.cpp shard_recovery.cpp)
 set(io_sources io/chain_route.cpp io/chains.cpp io/chains_driver.cpp io/chains_folder.cpp io/client.cpp io/client_pool.cpp
   io/hosted_replicas.cpp io/replica_port.cpp io/root_table.cpp io/router.cpp io/watch_all.cpp io/backup_transfers.cpp)
 set(backup_sources backup/restore_plan.cpp backup/share_filter.cpp io/backup.cpp

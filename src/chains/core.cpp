@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <variant>
 
 #include "artillery/error.hpp"
@@ -35,6 +36,8 @@ constexpr duration retry_interval = std::chrono::seconds{1};
 constexpr duration report_interval = std::chrono::seconds{3};
 /// The queries of witnesses have calls from this one on. Those of users count from 1.
 constexpr call_id witness_calls = call_id{1} << 61U;
+/// Likewise the steps of recoveries.
+constexpr call_id recovery_calls = call_id{1} << 60U;
 
 action::set_route route_of(std::size_t chain, const replication::view& view, const host_list& hosts) {
   action::set_route route{chain, {}, {}};
@@ -91,7 +94,7 @@ void core::on_survey(call_id call, std::error_code error, const std::vector<memb
   std::vector<std::pair<node_id, std::string>> texts;
   texts.reserve(answers.size());
   for (const membership::answer& each : answers) texts.emplace_back(each.from, each.payload.text());
-  witnesses_.on_answers(call - witness_calls, texts);
+  witnesses_.on_answers(call - witness_calls, error, texts);
 }
 
 void core::on_cluster_stored(std::string problem, time_point now) {
@@ -99,6 +102,12 @@ void core::on_cluster_stored(std::string problem, time_point now) {
   if (problem.empty()) stored_ = storing_;
   // The replicas do not depend on the stored number of copies.
   if (problem.empty() || stored_.id != storing_.id) store_problem_ = std::move(problem);
+}
+
+void core::begin(call_id call, const operator_calls::request& asked) {
+  if (asked.what != operator_calls::kind::recover) return calls_.begin(call, asked);
+  const auto begun = recoveries_.try_emplace(recovery_calls + ++recovery_steps_, call, asked.recovery).first;
+  rebuild(begun->first, begun->second.first_step());
 }
 
 void core::set_clients(client_states clients, time_point now) {
@@ -130,7 +139,12 @@ void core::update(const facts& now, output& out) {
   update_rebuild(at);
   const bool plans = halt_.empty() && planner::is_in_charge(table(), hosts_, at);
   if (halt_.empty() && has_news) publish_routes(at);
-  departure_.update(table(), hosts_, table_problem(now.now).empty(), at);
+  const bool has_table = table_problem(now.now).empty();
+  if (has_table && settings_.hosts_replicas) {
+    service_.update(table(), hosts_, at);
+    hosts_.set_unreliable(service_.unreliable());
+  }
+  departure_.update(copy_, hosts_, has_table, at);
   if (halt_.empty() && settings_.hosts_replicas) host_replicas(at);
   if (settings_.hosts_replicas) report_to_planner(at);
   if (has_new_copy) note_drained();
@@ -161,6 +175,7 @@ void core::update(const facts& now, output& out) {
     add_own_problems(result.surveyed, now.now);
     if (!result.error) result.text = detail::stop_remark_in(result.surveyed.health);
   }
+  if (!recoveries_.empty()) continue_recoveries(at);
   for (std::size_t i = first_action; i < out.actions.size(); ++i) {
     count(out.actions[i]);
     fence(out.actions[i]);
@@ -226,6 +241,33 @@ void core::update_rebuild(step& at) {
   if (!rebuild_) return;
   rebuild_->update(take_inventory(rebuild_->question(), at), table(), hosts_, at);
   if (rebuild_->has_ended()) rebuild_.reset();
+}
+
+/// Takes the results of their steps out of the output.
+void core::continue_recoveries(step& at) {
+  std::vector<call_result> results = std::exchange(at.out.results, {});
+  std::ranges::move(std::exchange(changes_, {}), std::back_inserter(results));
+  for (call_result& last : results) {
+    auto recovery = recoveries_.extract(last.call);
+    if (recovery.empty()) {
+      at.out.results.push_back(std::move(last));
+      continue;
+    }
+    shard_recovery::next_step next = recovery.mapped().after(last, at.facts);
+    if (auto* const result = std::get_if<call_result>(&next)) {
+      at.out.results.push_back(std::move(*result));
+      continue;
+    }
+    recovery.key() = recovery_calls + ++recovery_steps_;
+    if (auto* const change = std::get_if<action::change_view>(&next)) {
+      change->call = recovery.key();
+      at.act(*change);
+    } else {
+      calls_.begin(recovery.key(), std::get<operator_calls::request>(next));
+      at.wake_after(duration{1});
+    }
+    recoveries_.insert(std::move(recovery));
+  }
 }
 
 /// An emptied etcd uses its versions again. So the conditions of a late write could hold in the rebuilt table.
@@ -377,6 +419,7 @@ void core::publish_tag(step& at) {
   const bool is_offered = serves && !departure_.is_leaving();
   host_tag tag{at.facts.port, guard_.cluster(), is_offered, guard_.backup(), fitness_.update(at), guard_.proof()};
   tag.is_leaving = serves && departure_.is_leaving();
+  tag.will_restart = departure_.will_restart();
   tag.is_cut_off = is_cut_off(at.now());
   tag.needs_planner = tag.is_cut_off && at.facts.is_root_head;
   tag.is_loading = fitness_.update_loading(at) && !tag.is_cut_off;
@@ -446,7 +489,6 @@ detail::data_chains_health core::health(time_point now) const {
   known.is_resized = size.resized_at != 0;
   known.pending_changes = pending_changes(settings_, table(), hosts_, now);
   if (!is_formed()) known.state = halt_.empty() ? chain_state::waiting : chain_state::conflict;
-  detail::finding_sink{known.findings, settings_.id}.add(finding_code::leaving, departure_.remark());
   if (mutant(chains_mutation::health_ignores_table))
     std::erase_if(known.findings, [](const finding& each) { return each.stops_reads && !each.chain; });
   return known;

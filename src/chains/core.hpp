@@ -20,8 +20,10 @@
 #include "chains/placement/planner.hpp"
 #include "chains/placement/replica_host.hpp"
 #include "chains/placement/restored_chains.hpp"
+#include "chains/placement/service_record.hpp"
 #include "chains/rebuild/rebuild_call.hpp"
 #include "chains/rebuild/rebuilt_chains.hpp"
+#include "chains/shard_recovery.hpp"
 #include "chains/table/table_authority.hpp"
 #include "chains/table/table_guard.hpp"
 #include "chains/table/table_writes.hpp"
@@ -63,13 +65,15 @@ public:
   void on_cluster_stored(std::string problem, time_point now);
   void on_survey(call_id call, std::error_code error, const std::vector<membership::answer>& answers);
 
+  void on_changed(call_id call, std::error_code error) { changes_.push_back({call, error}); }
+  /// See `departure::on_notice`. `action::report_departure` follows.
+  void leave(std::optional<detail::leave_notice> notice) { departure_.on_notice(std::move(notice)); }
+
   // --- the user; a `call_result` follows for each call ---
-  void leave(call_id call, const leave_options& how, time_point now) { departure_.begin(call, how, now); }
   void swap_replica(call_id call, const replica_swaps::request& asked) { swaps_.begin(call, asked); }
   void rebuild(call_id call, const rebuild_options& how) { rebuilds_.emplace_back(call, how); }
-  /// The node could not leave its root, and goes on. No result follows.
-  void stay() { departure_.undo(); }
-  void begin(call_id call, const operator_calls::request& asked) { calls_.begin(call, asked); }
+  void begin(call_id call, const operator_calls::request& asked);
+
   /// Call it about once per second. If a route does not work, the table may have a better one.
   void set_clients(client_states clients, time_point now);
 
@@ -100,6 +104,7 @@ private:
   void halt_for_rebuild(std::uint64_t lost, step& at);
   void resume(step& at);
   void update_rebuild(step& at);
+  void continue_recoveries(step& at);
   [[nodiscard]] inventory take_inventory(const inventory_question& asked, step& at);
   void take_questions(step& at);
   void answer_surveys(step& at);
@@ -126,6 +131,7 @@ private:
   fitness_watch fitness_;
   move_watch moves_;
   own_row row_;
+  service_record service_;
   planner planner_;
   replica_host replicas_;
   replica_swaps swaps_;
@@ -137,6 +143,8 @@ private:
   rebuilt_chains rebuilt_;
   detail::witnesses witnesses_;
   std::optional<rebuild_call> rebuild_;
+  std::map<call_id, shard_recovery> recoveries_;  // by the call of their present step
+  call_id recovery_steps_ = 0;
   detail::random random_;
 
   // inputs since the last update
@@ -144,6 +152,7 @@ private:
   std::vector<std::pair<replica_question, std::uint64_t>> questions_;
   std::vector<membership::query> queries_;
   std::vector<std::pair<call_id, rebuild_options>> rebuilds_;
+  std::vector<call_result> changes_;
   bool has_old_members_ = true;
   bool has_new_members_ = false;
   bool doubts_routes_ = false;

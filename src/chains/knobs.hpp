@@ -11,8 +11,6 @@ namespace artillery::chains::knobs {
 
 using namespace std::chrono_literals;
 
-/// How long a leaving node waits for successors, unless it has the last copy of a shard.
-inline constexpr detail::timer_knob departure_wait{"departure_wait", leave_options::default_timeout, {10s, 2min}};
 /// Without a table, no replica can withdraw. The others then drop it when it is gone.
 inline constexpr detail::timer_knob withdrawal_time_max{"withdrawal_time_max", 2s, {300ms, 10s}};
 /// A copy without progress for this long has stalled.
@@ -42,8 +40,8 @@ inline constexpr detail::capacity_knob moves_max{"moves_max", 2, {1, 4}};
 inline constexpr detail::capacity_knob table_changes_max{"table_changes_max", 80, {2, 8}};
 
 inline constexpr auto all = std::to_array<const detail::knob_range*>(
-    {&departure_wait, &withdrawal_time_max, &stall_timeout, &stall_extension_max, &unreachable_timeout,
-     &copy_restarts_max, &rest_min, &unfit_patience, &erasure_interval, &head_change_calm, &unwanted_learner_time,
-     &witness_absence_max, &moves_max, &table_changes_max});
+    {&withdrawal_time_max, &stall_timeout, &stall_extension_max, &unreachable_timeout, &copy_restarts_max, &rest_min,
+     &unfit_patience, &erasure_interval, &head_change_calm, &unwanted_learner_time, &witness_absence_max, &moves_max,
+     &table_changes_max});
 
 }  // namespace artillery::chains::knobs

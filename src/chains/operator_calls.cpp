@@ -4,12 +4,15 @@
 #include <chrono>
 
 #include "artillery/error.hpp"
+#include "base/assert.hpp"
+#include "chains/mutant.hpp"
 #include "chains/pending_changes.hpp"
 #include "chains/placement/planner.hpp"
 #include "chains/reports.hpp"
 #include "chains/resize_checks.hpp"
 #include "chains/table/table_writes.hpp"
 #include "node/diagnosis/findings.hpp"
+#include "node/life_cycle/copy_policy.hpp"
 
 namespace artillery::chains {
 
@@ -19,48 +22,91 @@ constexpr duration answer_time_min = std::chrono::milliseconds{100};
 constexpr duration answer_time_max = std::chrono::seconds{1};
 constexpr duration resize_write_timeout = std::chrono::seconds{5};
 
+/// A drained node may keep an older copy of a shard whose replicas have just been lost. So its disk is needed until all
+/// replicas of that shard have answered.
+std::string explain_kept_copies(const table_rows& table, const host_list& hosts, const survey_answers& answers) {
+  for (const auto& [id, row] : table.nodes) {
+    if (!row.is_draining || !hosts.is_present(id)) continue;
+    if (!answers.contains(id)) return "waiting for an answer of the drained node " + hosts.name_of(id);
+    for (const replica_report& each : answers.at(id)) {
+      if (!detail::may_delete(table.view_of(each.chain), surveyed_reports(each.chain, answers)))
+        return hosts.name_of(id) + " keeps its copy of shard " + std::to_string(each.chain) +
+               " until the replicas answer";
+    }
+  }
+  return {};
+}
+
 }  // namespace
+
+detail::call_result as_node_result(call_id call, call_result result) {
+  return {.call = call,
+          .error = result.error,
+          .text = result.text,
+          .resized = {result.former_copies, result.former_copies, result.text},
+          .recovery = std::move(result.recovery)};
+}
 
 void operator_calls::update(table_copy& copy, const host_list& hosts, const std::string& problem, step& at) {
   for (auto& [call, open] : std::exchange(calls_, {})) {
     if (open.needs_copy_from == 0) open.needs_copy_from = copy.refresh(at);
-    const bool drains = open.asked.what == kind::drain || open.asked.what == kind::cancel_drain;
-    const bool resizes = open.asked.what == kind::resize || open.asked.what == kind::check_resize;
-    const bool is_late = at.is_due(open.asked.deadline);
-    const bool has_copy = copy.is_from(open.needs_copy_from);
-    const std::string silence = problem.empty() ? "the placement table has not answered in time" : problem;
-    std::optional<call_result> result;
-    if (open.asked.what == kind::check_settled) {
-      if (is_late) result = {call, errc::timed_out, silence};
-      if (has_copy) result = {call, {}, pending_changes(at.settings, copy.rows(), hosts, at.now())};
-    } else if (resizes && at.settings.has_root && !copy.exists() && !problem.empty()) {
-      result = {
-          call, errc::not_serving,
-          "this node has not reached the root yet. If it waits beside a single node, run the resize at that node"};
-    } else if (resizes) {
-      if (is_late)
-        result = {call, open.former ? errc::outcome_unknown : errc::not_serving,
-                  open.refusal.empty() ? silence : open.refusal};
-      if (!is_late && has_copy) result = resize(call, open, copy.rows(), hosts, at);
-      if (result) result->former_copies = open.former.value_or(copy.rows().cluster.size()).copies;
-    } else if (drains && is_late) {
-      result = {call, open.writing == 0 ? errc::timed_out : errc::outcome_unknown,
-                open.refusal.empty() ? silence : open.refusal};
-    } else if (drains && has_copy) {
-      result = drain(call, open, copy, hosts, at);
-    } else if (!drains && (has_copy || is_late || !problem.empty())) {
-      result = survey(call, open, copy, hosts, at);
-      if (result && !has_copy) {
-        std::vector<finding>& found = result->surveyed.health.findings;
-        found.insert(found.begin(), detail::make_finding(finding_code::table_unavailable, at.settings.id, silence));
-      }
-    }
-    if (result) {
-      at.out.results.push_back(*std::move(result));
-    } else {
+    std::optional<call_result> result = advance(call, open, copy, hosts, problem, at);
+    if (!result) {
       calls_.emplace(call, std::move(open));
+      continue;
     }
+    result->former_copies = open.former.value_or(copy.rows().cluster.size()).copies;
+    at.out.results.push_back(*std::move(result));
   }
+}
+
+std::optional<call_result> operator_calls::advance(call_id call, open_call& open, const table_copy& copy,
+                                                   const host_list& hosts, const std::string& problem, step& at) {
+  ARTILLERY_INVARIANT(open.asked.what != kind::recover);
+  const bool is_late = at.is_due(open.asked.deadline);
+  const bool has_copy = copy.is_from(open.needs_copy_from);
+  const std::string silence = problem.empty() ? "the placement table has not answered in time" : problem;
+  const std::string& obstacle = open.refusal.empty() ? silence : open.refusal;
+  switch (open.asked.what) {
+    case kind::check_settled:
+      if (has_copy) return check_settled(call, open, copy, hosts, at);
+      return is_late ? std::optional{call_result{call, errc::timed_out, silence}} : std::nullopt;
+    case kind::check_resize:
+    case kind::resize:
+      if (at.settings.has_root && !copy.exists() && !problem.empty())
+        return call_result{
+            call, errc::not_serving,
+            "this node has not reached the root yet. If it waits beside a single node, run the resize at that node"};
+      if (is_late) return call_result{call, open.former ? errc::outcome_unknown : errc::not_serving, obstacle};
+      return has_copy ? resize(call, open, copy.rows(), hosts, at) : std::nullopt;
+    case kind::drain:
+    case kind::cancel_drain:
+      if (is_late) return call_result{call, open.writing == 0 ? errc::timed_out : errc::outcome_unknown, obstacle};
+      return has_copy ? drain(call, open, copy, hosts, at) : std::nullopt;
+    case kind::survey:
+    case kind::check_stop:
+    case kind::recover: break;
+  }
+  if (!has_copy && !is_late && problem.empty()) return std::nullopt;
+  std::optional<call_result> result = survey(call, open, copy, hosts, at);
+  if (result && !has_copy) {
+    std::vector<finding>& found = result->surveyed.health.findings;
+    found.insert(found.begin(), detail::make_finding(finding_code::table_unavailable, at.settings.id, silence));
+  }
+  return result;
+}
+
+std::optional<call_result> operator_calls::check_settled(call_id call, open_call& open, const table_copy& copy,
+                                                         const host_list& hosts, step& at) {
+  const table_rows& table = copy.rows();
+  std::string pending = pending_changes(at.settings, table, hosts, at.now());
+  const bool has_drain = std::ranges::any_of(table.nodes, [](const auto& each) { return each.second.is_draining; });
+  if (pending.empty() && has_drain && !mutant(chains_mutation::settles_with_kept_copy)) {
+    const auto surveyed = survey(call, open, copy, hosts, at);
+    if (!surveyed) return std::nullopt;
+    pending = explain_kept_copies(table, hosts, surveyed->answers);
+  }
+  return call_result{call, {}, std::move(pending)};
 }
 
 std::optional<call_result> operator_calls::survey(call_id call, open_call& open, const table_copy& copy,
@@ -120,6 +166,11 @@ std::optional<call_result> operator_calls::drain(call_id call, open_call& open, 
                            " others are present and not drained. Start more nodes first, or lower the number of copies "
                            "with `artillery resize N`"};
   }
+  // An absent node is drained to declare its loss, which no lack of space can refuse.
+  const space_shortage lacking =
+      needed == 0 ? space_shortage{} : placement{table, hosts, time_point::min()}.plan_drain(node);
+  if (lacking.copies != 0)
+    return call_result{call, errc::disk_full, hosts.name_of(node) + " was not drained: " + explain_shortage(lacking)};
   node_row next = row->second;
   next.is_draining = drains;
   update.put_node(node, next);

@@ -9,19 +9,15 @@
 
 #include "chains/diagnosis.hpp"
 #include "chains/table/table_copy.hpp"
+#include "node/node_actions.hpp"
 
 namespace artillery::chains {
 
 /// The calls of operators. Each begins with a new copy of the table.
 class operator_calls {
 public:
-  enum class kind : std::uint8_t { survey, check_stop, drain, cancel_drain, check_resize, resize, check_settled };
-  struct request {
-    kind what = kind::survey;
-    time_point deadline;
-    node_id node{};          ///< to drain
-    std::size_t copies = 0;  ///< of a resize
-  };
+  using request = detail::shard_call;
+  using kind = request::kind;
 
   void begin(call_id call, const request& asked) { calls_[call] = {asked}; }
   /// `problem`: why this node cannot use the table; empty if it can.
@@ -43,6 +39,10 @@ private:
   };
 
   // These return the result when the call has ended.
+  [[nodiscard]] static std::optional<call_result> advance(call_id call, open_call& open, const table_copy& copy,
+                                                          const host_list& hosts, const std::string& problem, step& at);
+  [[nodiscard]] static std::optional<call_result> check_settled(call_id call, open_call& open, const table_copy& copy,
+                                                                const host_list& hosts, step& at);
   [[nodiscard]] static std::optional<call_result> survey(call_id call, open_call& open, const table_copy& copy,
                                                          const host_list& hosts, step& at);
   [[nodiscard]] static std::optional<call_result> drain(call_id call, open_call& open, const table_copy& copy,
@@ -52,5 +52,8 @@ private:
 
   std::map<call_id, open_call> calls_;
 };
+
+/// Returns the result of a `shard_call` as the node's core takes it.
+[[nodiscard]] detail::call_result as_node_result(call_id call, call_result result);
 
 }  // namespace artillery::chains

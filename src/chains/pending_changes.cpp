@@ -24,6 +24,12 @@ std::string explain_stall(stall_cause cause, const host_list::host& node) {
 
 }  // namespace
 
+std::string explain_shortage(const space_shortage& lacking) {
+  return "no disk has room for " + std::to_string(lacking.copies) + (lacking.copies == 1 ? " copy" : " copies") +
+         ", which need about " + in_mebibytes(lacking.bytes) +
+         " more. Start another node, free disk space, or lower the number of copies with `artillery resize N`";
+}
+
 std::string pending_changes(const settings& own, const table_rows& table, const host_list& hosts, time_point now) {
   if (table.views.size() < own.count) return "the shards are not bootstrapped yet";
   if (mutant(chains_mutation::settles_early)) return {};
@@ -54,25 +60,26 @@ std::string pending_changes(const settings& own, const table_rows& table, const 
   add(lacking, "adding replicas to");
   add(moving, "moving or dropping replicas of");
   add(heads, "changing the head of");
+  const placement loads{table, hosts, now - own.replace_after, now - knobs::unfit_patience.value()};
+  if (const space_shortage lacking_space = loads.shortage(); lacking_space.copies != 0)
+    text += "; " + explain_shortage(lacking_space);
   if (!text.empty()) return text;
   for (const auto& [id, each] : hosts.all()) {
     const bool joins = each.tag.cluster == table.cluster.id || (each.tag.cluster == 0 && !table.cluster.is_alone);
     if (each.is_present && joins && !table.nodes.contains(id)) return "adding the node " + hosts.name_of(id);
   }
-  return placement{table, hosts, now - own.replace_after, now - knobs::unfit_patience.value()}.next_move()
-             ? "balancing the replicas"
-             : "";
+  return loads.next_move() ? "balancing the replicas" : "";
 }
 
 void examine_stalls(const table_rows& table, const host_list& hosts, std::vector<finding>& into) {
-  const auto mebibytes = [](std::uint64_t size) { return std::to_string(size >> 20U) + " MiB"; };
+  const disk_room room{table};
   for (const auto& [id, row] : table.nodes) {
     for (const auto& [chain, cause] : row.stalls) {
       if (!hosts.is_present(id) || row.is_draining || has_replica_at(table.view_of(chain), id)) continue;
-      const std::uint64_t needed = space_needed(table, chain);
+      const std::uint64_t needed = room.needed(row, chains_wanted_at(table, id), chain);
       const std::uint64_t free = row.free_bytes.value_or(needed);
       const std::string why =
-          free < needed ? "its disk has " + mebibytes(free) + " free, and the replica needs " + mebibytes(needed)
+          free < needed ? "its disk has " + in_mebibytes(free) + " free, and the replica needs " + in_mebibytes(needed)
                         : explain_stall(cause, hosts.all().at(id));
       const bool waits = table.wanted_of(chain).has(id);
       detail::finding_sink{into, {}, chain}.add(

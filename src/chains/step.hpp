@@ -16,6 +16,7 @@
 #include "artillery/replication/types.hpp"
 #include "chains/table/rows.hpp"
 #include "node/root_state.hpp"
+#include "node/shard_calls.hpp"
 #include "replication/views/view_authority.hpp"
 
 // What the core of many chains needs from its driver, and what it passes back.
@@ -117,11 +118,11 @@ struct retire {
   std::size_t chain = 0;
   bool retires = true;  ///< false undoes it
 };
-/// The outcome is not needed.
 struct change_view {
   std::size_t chain = 0;
   replication::view_change what;
   duration timeout{};
+  call_id call = 0;  ///< unless it is 0, `core::on_changed` follows
 };
 struct hint {
   node_id about;
@@ -160,13 +161,18 @@ struct answer_query {
   bytes payload;
 };
 
+/// See `node_core::on_departure`.
+struct report_departure {
+  detail::departure_report what;
+};
+
 }  // namespace action
 
-using any_action =
-    std::variant<action::read_table, action::write_table, action::answer_replica, action::store_cluster,
-                 action::start_replica, action::erase_replica, action::halt, action::resume, action::revive_root,
-                 action::retire, action::change_view, action::hint, action::move_replicas, action::set_route,
-                 action::set_tag, action::ask_members, action::answer_query, action::set_copies>;
+using any_action = std::variant<action::read_table, action::write_table, action::answer_replica, action::store_cluster,
+                                action::start_replica, action::erase_replica, action::halt, action::resume,
+                                action::revive_root, action::retire, action::change_view, action::hint,
+                                action::move_replicas, action::set_route, action::set_tag, action::ask_members,
+                                action::answer_query, action::set_copies, action::report_departure>;
 
 /// A row of the answer to a survey. The copy policy takes it through `surveyed_reports`.
 struct replica_report {
@@ -191,7 +197,8 @@ struct call_result {
   chains::status surveyed{};  ///< of a survey
   rebuild_report rebuilt{};
   survey_answers answers{};       ///< of a survey
-  std::size_t former_copies = 0;  ///< of a resize
+  std::size_t former_copies = 0;  ///< of a resize, or a look at whether the shards have settled
+  recovery_report recovery{};
 };
 
 struct output {

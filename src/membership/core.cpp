@@ -362,7 +362,7 @@ std::error_code core::query(std::uint64_t call, std::string topic, bytes payload
   if (const auto error = may_publish(topic)) return error;
   if (const auto error = queries_.validate(topic, payload, options, config_)) return error;
   const step_context step = make_step(now, out);
-  auto [open, asks] = queries::prepare(call, options, events_, step);
+  auto [open, asks] = queries::prepare(call, topic, options, events_, step);
   if (asks == nullptr) {
     queries_.ask_directly(std::move(open), std::move(topic), std::move(payload), events_.next_time(), step);
     finish_input(step);

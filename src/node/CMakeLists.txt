@@ -7,17 +7,20 @@ set(core_sources chain_lives.cpp chain_tags.cpp core.cpp keys_tag.cpp module_con
   diagnosis/replica_findings.cpp diagnosis/status_texts.cpp
   diagnosis/status_report.cpp diagnosis/write_remark.cpp diagnosis/log_copies.cpp
   size_record.cpp diagnosis/pending_changes.cpp procedures/resize_checks.cpp procedures/resize_procedure.cpp
-  procedures/shrink_procedure.cpp procedures/peer_survey.cpp procedures/size_keeper.cpp procedures/staying_replicas.cpp
+  procedures/shrink_procedure.cpp procedures/size_keeper.cpp procedures/staying_replicas.cpp
   voter_roll.cpp procedures/voter_plan.cpp procedures/voter_keeper.cpp procedures/replica_mover.cpp procedures/tail_request.cpp
   procedures/chain_bootstrap.cpp procedures/chain_conflicts.cpp procedures/replica_table.cpp
   procedures/private_register.cpp
   procedures/chain_contact.cpp procedures/force_procedure.cpp
-  procedures/formation.cpp procedures/key_changes.cpp procedures/key_monitor.cpp procedures/leave_procedure.cpp
+  procedures/formation.cpp procedures/key_changes.cpp procedures/key_monitor.cpp
   procedures/loss_recovery.cpp procedures/replace_procedure.cpp procedures/route_keeper.cpp procedures/stop_check.cpp
   procedures/original_probe.cpp procedures/succession.cpp procedures/recover_procedure.cpp
-  procedures/drain_procedure.cpp life_cycle/copy_policy.cpp life_cycle/peer_report.cpp life_cycle/witnesses.cpp)
+  procedures/drain_procedure.cpp life_cycle/copy_policy.cpp life_cycle/peer_report.cpp life_cycle/witnesses.cpp
+  life_cycle/leave_rule.cpp procedures/operator_sequence.cpp procedures/restart_check.cpp procedures/stand_in_search.cpp
+  leave/leave_evidence.cpp leave/leave_messages.cpp leave/leave_procedure.cpp leave/leave_texts.cpp leave/withdrawal.cpp
+  survey/own_report.cpp survey/peer_survey.cpp survey/report_checks.cpp survey/survey_rounds.cpp)
 set(io_sources io/action_runner.cpp io/calls.cpp io/feed_hints.cpp io/node.cpp io/node_directory.cpp
-  io/resize_calls.cpp io/node_driver.cpp io/node_life.cpp io/node_modules.cpp io/offline_backup.cpp io/part_configs.cpp io/replicated_log.cpp
+  io/node_driver.cpp io/node_life.cpp io/node_modules.cpp io/offline_backup.cpp io/part_configs.cpp io/replicated_log.cpp
   io/directory_layout.cpp io/restore_backup.cpp io/restored_data.cpp io/clone_guard.cpp io/seeds.cpp io/start_check.cpp)
 artillery_library(node SOURCES ${core_sources} ${io_sources} LINKS base net discovery membership replication)
 set_source_files_properties(${core_sources} PROPERTIES UNITY_GROUP core)

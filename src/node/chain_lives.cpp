@@ -99,6 +99,11 @@ bool chain_lives::has_failed(const node_id& who) const noexcept {
   return who != own_.node && one != nullptr && one->state == member_state::failed;
 }
 
+bool chain_lives::is_host(const node_id& who) const noexcept {
+  const life* const one = find(who);
+  return one != nullptr && one->incarnation != 0;
+}
+
 std::optional<endpoint> chain_lives::replica_at(const node_id& who) const {
   const life* const one = find(who);
   return one == nullptr || who == own_.node || !one->is_present() ? std::nullopt : one->replica_at;
@@ -185,6 +190,16 @@ std::string chain_lives::names_of(const std::vector<node_id>& all) const {
   std::vector<std::string> names;
   for (const node_id& each : all) names.push_back(name_of(each));
   return listed(names);
+}
+
+std::vector<node_id> nodes_in_view(const replication::view& chain) {
+  std::vector<node_id> all;
+  for (const auto* list : {&chain.replicas, &chain.learners, &chain.voters}) {
+    for (const replication::member& each : *list) {
+      if (std::ranges::count(all, each.id.node) == 0) all.push_back(each.id.node);
+    }
+  }
+  return all;
 }
 
 const std::vector<replication::member>& needed_nodes(const replication::view& chain) noexcept {

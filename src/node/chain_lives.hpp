@@ -55,6 +55,10 @@ public:
   [[nodiscard]] bool keeps_vote(const node_id& who) const noexcept;
   /// Returns true if the node was a member and has failed, or cannot be reached. A node that left did not fail.
   [[nodiscard]] bool has_failed(const node_id& who) const noexcept;
+  /// Returns true if the node has left at its own request.
+  [[nodiscard]] bool has_left(const node_id& who) const noexcept { return is_gone(who) && !has_failed(who); }
+  /// Returns true if the node publishes that it hosts a replica, of whatever chain.
+  [[nodiscard]] bool is_host(const node_id& who) const noexcept;
   /// Returns where the replica of another present node listens now.
   [[nodiscard]] std::optional<endpoint> replica_at(const node_id& who) const;
   /// Returns where the votes of the present nodes are. Nodes that take no part in chains have none.
@@ -123,6 +127,8 @@ struct lost_copies {
   friend bool operator==(const lost_copies&, const lost_copies&) = default;
 };
 
+/// Returns the nodes of all replicas, learners and voters.
+[[nodiscard]] std::vector<node_id> nodes_in_view(const replication::view& chain);
 /// Returns the nodes that the chain needs to continue. A chain without voters never changes, and needs its replicas.
 [[nodiscard]] const std::vector<replication::member>& needed_nodes(const replication::view& chain) noexcept;
 /// Whether the only replica is also the only node that the chain needs.

@@ -11,6 +11,8 @@
 #include "node/diagnosis/finding_codec.hpp"
 #include "node/diagnosis/slow_machines.hpp"
 #include "node/keys_tag.hpp"
+#include "node/leave/leave_texts.hpp"
+#include "node/mutant.hpp"
 #include "node/peer_hints.hpp"
 #include "node/procedures/tail_request.hpp"
 #include "node/root_tags.hpp"
@@ -63,11 +65,19 @@ void node_core::on_event(const membership::event& what, time_point now, node_out
     pass_hint(*hint, out);
     const bool is_same_process =
         std::holds_alternative<membership::suspected>(what) || std::holds_alternative<membership::recovered>(what);
-    if (!is_same_process) leave_.forget(hint->about);
+    if (!is_same_process) others_leaving_.erase(hint->about);
   }
-  const auto* twins = std::get_if<membership::conflict>(&what);
-  if (twins != nullptr && twins->first.id == settings_.id && twins->second.id == settings_.id)
-    twins_.on_twin(settings_.id, twins->first.at == own_address_ ? twins->second.at : twins->first.at, now);
+  if (const auto* twins = std::get_if<membership::conflict>(&what)) on_twin(*twins, now, out);
+}
+
+/// The later process wins, and only it learns of the other one. If it is displaced in turn, it must stay out. Otherwise
+/// their supervisors would let the two evict each other for ever.
+void node_core::on_twin(const membership::conflict& twins, time_point now, node_output& out) {
+  if (twins.first.id != settings_.id || twins.second.id != settings_.id) return;
+  const endpoint other = twins.first.at == own_address_ ? twins.second.at : twins.first.at;
+  twins_.on_twin(settings_.id, other, now);
+  if (settings_.has_directory && !mutant(node_mutation::forgets_twin))
+    out.actions.emplace_back(action::store_twin{other});
 }
 
 void node_core::on_message(const membership::message& said, time_point now, node_output& out) {
@@ -83,9 +93,12 @@ void node_core::on_message(const membership::message& said, time_point now, node
     replace_.on_request(said);
     needs_update_ = true;
   }
-  if (said.topic != leave_procedure::topic) return;
-  const bool leaves = leave_.on_message(said);
-  pass_hint({said.origin, leaves ? replication::peer_hint::left : replication::peer_hint::present}, out);
+  if (said.topic != leave_messages::leaving_topic && said.topic != leave_messages::waiting_topic) return;
+  const bool stays = leave_messages::says_stay(said);
+  if (stays) others_leaving_.erase(said.origin);
+  if (!stays) others_leaving_.insert(said.origin);
+  if (said.topic == leave_messages::leaving_topic)
+    pass_hint({said.origin, stays ? replication::peer_hint::present : replication::peer_hint::left}, out);
   needs_update_ = true;
 }
 
@@ -112,29 +125,35 @@ void node_core::on_reply(node_reply reply) {
   }
   switch (reply.of.to) {
     case ticket::owner::formation: return formation_.on_reply(reply);
-    case ticket::owner::private_check:
     case ticket::owner::sharing: return private_.on_reply(reply);
     case ticket::owner::contact: return contact_.on_reply(reply);
     case ticket::owner::recovery: return recovery_.on_reply(std::move(reply));
-    case ticket::owner::leave: return leave_.on_reply(reply);
+    case ticket::owner::leave: return leave_.on_reply();
     case ticket::owner::force: return force_.on_reply(std::move(reply));
     case ticket::owner::replace: return replace_.on_reply(reply);
     case ticket::owner::voters: return voters_.on_reply(reply);
-    case ticket::owner::stop_check: return stop_check_.on_reply(reply);
     case ticket::owner::survey: return survey_.on_reply(std::move(reply));
-    case ticket::owner::resize:
     case ticket::owner::size_write: return resize_.on_reply(reply);
-    case ticket::owner::shrink: return shrink_.on_reply(reply);
     case ticket::owner::findings: return remote_.on_reply(std::move(reply));
     case ticket::owner::succession: return succession_.on_reply(reply);
-    case ticket::owner::drain: return drain_.on_reply(reply);
     case ticket::owner::recover: return recover_.on_reply(reply);
-    case ticket::owner::witnesses: return witnesses_.on_answers(reply.of.number, reply.answers);
+    case ticket::owner::witnesses: return witnesses_.on_answers(reply.of.number, reply.error, reply.answers);
+    case ticket::owner::peers: return peers_.on_reply(std::move(reply));
   }
 }
 
 void node_core::set_chains_tag(std::string rest) {
   chains_tag_ = std::move(rest);
+  needs_update_ = true;
+}
+
+void node_core::on_shards_result(call_result result) {
+  sequence_.on_shards_result(std::move(result));
+  needs_update_ = true;
+}
+
+void node_core::on_departure(departure_report report) {
+  leave_.on_departure(std::move(report));
   needs_update_ = true;
 }
 
@@ -151,7 +170,8 @@ void node_core::set_tags(membership::tag_map tags) {
 }
 
 void node_core::leave(call_id call, std::string reason, const leave_options& how, time_point now) {
-  leave_.begin(call, std::move(reason), how, now);
+  const bool cannot_return = how.restart() && settings_.has_replica() && !settings_.stores_objects;
+  cannot_return ? refused_leaves_.push_back(call) : leave_.begin(call, std::move(reason), how, now);
   needs_update_ = true;
 }
 
@@ -166,37 +186,33 @@ void node_core::replace(const replace_call& call, time_point now) {
 }
 
 void node_core::resize(const resize_call& call) {
-  resize_.begin(call);
+  has_shards() ? sequence_.resize(call) : resize_.begin(call);
   needs_update_ = true;
 }
 
 void node_core::wait_settled(call_id call, duration timeout) {
-  resize_.begin_wait(call, timeout);
-  needs_update_ = true;
-}
-
-void node_core::confirm_size(call_id call, std::size_t size, duration timeout) {
-  resize_.begin_confirm(call, size, timeout);
+  has_shards() ? sequence_.wait_settled(call, timeout) : resize_.begin_wait(call, timeout);
   needs_update_ = true;
 }
 
 void node_core::drain(call_id call, const node_id& which, const drain_options& how, time_point now) {
-  drain_.begin(call, which, how, now);
+  has_shards() ? sequence_.drain(call, which, how) : drain_.begin(call, which, how, now);
   needs_update_ = true;
 }
 
 void node_core::recover(const recover_call& call, time_point now) {
-  recover_.begin(call, now);
+  has_shards() && !call.restart ? sequence_.recover(call.call, call.how) : recover_.begin(call, now);
   needs_update_ = true;
 }
 
 void node_core::cancel(call_id call) {
+  sequence_.cancel(call);
   resize_.cancel(call);
   recover_.cancel(call);
 }
 
 void node_core::check_stop(call_id call, duration timeout) {
-  stop_check_.begin(call, timeout);
+  has_shards() ? sequence_.check_stop(call, timeout) : stop_check_.begin(call, timeout);
   needs_update_ = true;
 }
 
@@ -211,10 +227,10 @@ void node_core::survey(call_id call) {
 void node_core::update(node_facts facts, node_output& out) {
   node_step step{settings_, std::move(facts), out};
   needs_update_ = false;
-  step.is_leaving = leave_.is_requested();
-  step.others_leaving = leave_.others_leaving();
-  succession_.describe(step);
-  size_.describe(step);
+  describe(step);
+  peers_.take_replies(step);
+  refuse_leaves(step);
+  sequence_.begin_stages(step, {drain_, resize_, stop_check_});
   own_address_ = step.facts.self.at;
   relies_on_other_disks_ =
       !settings_.stores_objects && step.facts.replica.view.storage != replication::storage_mode::memory;
@@ -225,6 +241,7 @@ void node_core::update(node_facts facts, node_output& out) {
   recover_.complete_forces(step);
   testify(step);
   size_.update(step, formation_.bootstrap().chain().value_or(0));
+  restart_.update(step);
   shrink_.update(step);
   publish_tags(step);
   replace_.update(step, contact_.is_serving());
@@ -237,14 +254,35 @@ void node_core::update(node_facts facts, node_output& out) {
   report_.size = step.known_size;
   report_.pending = step.pending;
   if (!stop_check_.is_idle()) check_stops(step);
+  sequence_.take_results(step);
+  peers_.send_questions(step);
   if (!report_.remark.empty() || keys_.keeps_out()) step.wake_at(step.now + problem_interval);
   deadline_ = step.deadline();
+}
+
+void node_core::describe(node_step& step) {
+  step.survey = &peers_;
+  step.is_leaving = leave_.is_requested();
+  step.waits_to_leave = leave_.is_waiting();
+  step.has_lost_data = recovery_.conflict().has_value();
+  step.others_leaving = others_leaving_;
+  step.nominee = voters_.nominee();
+  succession_.describe(step);
+  size_.describe(step);
+}
+
+void node_core::refuse_leaves(node_step& step) {
+  for (const call_id each : std::exchange(refused_leaves_, {})) {
+    step.log(log_level::error, std::string{restart_needs_disk_advice});
+    step.out.results.push_back({each, errc::invalid_argument});
+  }
 }
 
 bool node_core::examines_health() const noexcept {
   const auto asks = [](const membership::query& each) { return each.payload.text() == findings_question; };
   const bool may_resign = leave_.is_requested() && !leave_.is_going();
-  return may_resign || !stop_check_.is_idle() || remote_.has_reply() || std::ranges::any_of(queries_, asks);
+  return may_resign || !stop_check_.is_idle() || !sequence_.is_idle() || remote_.has_reply() ||
+         std::ranges::any_of(queries_, asks);
 }
 
 /// The check asks the other nodes again, and the data chains have a check of their own.
@@ -364,6 +402,7 @@ void node_core::diagnose(node_step& step) {
     const std::optional<chain_conflict>& twin = twins_.conflict();
     if (twin && report_.remark.empty()) step.log(log_level::error, twin->explanation);
     report_ = {twin ? chain_state::conflict : chain_state::formed, twin ? twin->explanation : "", {}};
+    report_.leave_remark = leave_.remark();
     report_.code = finding_code::chain_conflict;
     report_.remote = remote_.findings();
     return;

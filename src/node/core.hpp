@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,18 +13,20 @@
 #include "node/diagnosis/replica_survey.hpp"
 #include "node/diagnosis/status_report.hpp"
 #include "node/diagnosis/twin_watch.hpp"
+#include "node/leave/leave_procedure.hpp"
 #include "node/life_cycle/witnesses.hpp"
 #include "node/procedures/chain_contact.hpp"
 #include "node/procedures/drain_procedure.hpp"
 #include "node/procedures/force_procedure.hpp"
 #include "node/procedures/formation.hpp"
 #include "node/procedures/key_monitor.hpp"
-#include "node/procedures/leave_procedure.hpp"
 #include "node/procedures/loss_recovery.hpp"
+#include "node/procedures/operator_sequence.hpp"
 #include "node/procedures/private_register.hpp"
 #include "node/procedures/recover_procedure.hpp"
 #include "node/procedures/replace_procedure.hpp"
 #include "node/procedures/resize_procedure.hpp"
+#include "node/procedures/restart_check.hpp"
 #include "node/procedures/route_keeper.hpp"
 #include "node/procedures/shrink_procedure.hpp"
 #include "node/procedures/size_keeper.hpp"
@@ -58,6 +61,10 @@ public:
 
   /// With many chains: sets what follows their number in `node_config::chains_tag`.
   void set_chains_tag(std::string rest);
+  /// With many chains: the result of `action::call_shards`.
+  void on_shards_result(call_result result);
+  /// Likewise, of `action::leave_shards`.
+  void on_departure(departure_report report);
   /// See `recover_procedure::revive_root`.
   void revive_root();
   [[nodiscard]] const root_state& root() const noexcept { return root_; }
@@ -70,10 +77,9 @@ public:
   void resize(const resize_call& call);
   /// The result has the pending changes in `resized.reason`.
   void wait_settled(call_id call, duration timeout);
-  void confirm_size(call_id call, std::size_t size, duration timeout);
   void drain(call_id call, const node_id& which, const drain_options& how, time_point now);
   void recover(const recover_call& call, time_point now);
-  /// Ends a resize, a wait, a confirmation or a recovery without a result.
+  /// Ends a resize, a wait or a recovery without a result.
   void cancel(call_id call);
   void check_stop(call_id call, duration timeout);
   void survey(call_id call);
@@ -88,8 +94,12 @@ public:
   [[nodiscard]] const node_report& report() const noexcept { return report_; }
 
 private:
+  [[nodiscard]] bool has_shards() const noexcept { return settings_.chains != 0; }
   void on_message(const membership::message& said, time_point now, node_output& out);
+  void on_twin(const membership::conflict& twins, time_point now, node_output& out);
   void pass_hint(action::hint what, node_output& out) const;
+  void describe(node_step& step);
+  void refuse_leaves(node_step& step);
   void update_chain(node_step& step);
   void recover_chain(node_step& step);
   void testify(node_step& step);
@@ -99,6 +109,7 @@ private:
   void check_stops(node_step& step);
 
   node_settings settings_;
+  peer_survey peers_;
   formation formation_;
   private_register private_;
   chain_contact contact_;
@@ -117,6 +128,8 @@ private:
   shrink_procedure shrink_;
   stop_check stop_check_;
   voter_keeper voters_;
+  restart_check restart_;
+  operator_sequence sequence_;
   replica_survey survey_;
   finding_survey remote_;
   twin_watch twins_;
@@ -126,6 +139,8 @@ private:
   std::string chains_tag_;
   std::optional<membership::tag_map> published_tags_;
   std::vector<membership::query> queries_;  ///< of other nodes, since the last update
+  std::set<node_id> others_leaving_;        ///< by their messages
+  std::vector<call_id> refused_leaves_;     ///< since the last update
   endpoint own_address_;
   bool relies_on_other_disks_ = false;  ///< the chain is on disks, and this replica has none
   root_state root_;

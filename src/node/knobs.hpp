@@ -11,16 +11,14 @@ namespace artillery::detail::knobs {
 
 using namespace std::chrono_literals;
 
-/// In a leave: how long other nodes have to find the chain. One that has just started looks for it first.
+/// In a leave or a drain: how long other nodes have to find the chain. One that has just started looks for it first.
 inline constexpr timer_knob newcomers_wait{"newcomers_wait", 5s, {2s, 20s}};
-/// How long a leaving node waits for a successor that receives no copy.
-inline constexpr timer_knob successor_wait{"successor_wait", leave_options::default_timeout, {10s, 2min}};
+/// How long the last copy on a disk waits for a chain that can admit no successor. It only adds a wait.
+inline constexpr timer_knob stuck_chain_wait{"stuck_chain_wait", leave_options::default_timeout, {10s, 2min}};
 /// Time for the entries that a leaving leader has accepted. No event reports the end of its term.
 inline constexpr timer_knob resignation_max{"resignation_max", 10s, {50ms, 20s}};
 /// Maximum time for leaving, once the node no longer waits for another copy.
 inline constexpr timer_knob going_max{"going_max", 6s, {1s, 20s}};
-/// In a drain: time in which a node that has just started finds the chain.
-inline constexpr timer_knob drain_newcomers_wait{"drain_newcomers_wait", 3s, {1s, 15s}};
 /// Time before a loss is reported if nodes may be about to return. A node that has just started does not know the
 /// others yet.
 inline constexpr timer_knob unseen_settle{"unseen_settle", 10s, {2s, 30s}};
@@ -34,12 +32,9 @@ inline constexpr capacity_knob resize_rounds_max{"resize_rounds_max", 3, {1, 6}}
 inline constexpr capacity_knob surveyed_by_name_max{"surveyed_by_name_max", 24, {1, 6}};
 /// The same for a query for findings.
 inline constexpr capacity_knob named_members_max{"named_members_max", 32, {1, 6}};
-/// Number of questions for which this node is a witness at a time.
-inline constexpr capacity_knob testimonies_max{"testimonies_max", 32, {1, 4}};
 
-inline constexpr auto all =
-    std::to_array<const knob_range*>({&newcomers_wait, &successor_wait, &resignation_max, &going_max,
-                                      &drain_newcomers_wait, &unseen_settle, &kept_absence_max, &hand_over_pause_max,
-                                      &resize_rounds_max, &surveyed_by_name_max, &named_members_max, &testimonies_max});
+inline constexpr auto all = std::to_array<const knob_range*>(
+    {&newcomers_wait, &stuck_chain_wait, &resignation_max, &going_max, &unseen_settle, &kept_absence_max,
+     &hand_over_pause_max, &resize_rounds_max, &surveyed_by_name_max, &named_members_max});
 
 }  // namespace artillery::detail::knobs

@@ -140,6 +140,7 @@ replication::replica_config replica_config_of(const node_config& node, std::uint
   config.chain = own_chain_of(node);
   config.is_always_busy = node.chains.has_root;
   config.has_witnesses = true;
+  config.awaits_comparison = true;
   config.self = {node.id, incarnation};
   config.value_size_max = node.value_size_max;
   config.replicas_wanted = node.expect;

@@ -11,6 +11,7 @@
 #include "artillery/node/types.hpp"
 #include "artillery/replication/voters.hpp"
 #include "node/life_cycle/lineage.hpp"
+#include "node/shard_calls.hpp"
 #include "node/size_record.hpp"
 
 // What the core of a node asks its driver to do, and the results that the driver passes back.
@@ -25,26 +26,22 @@ struct ticket {
   enum class owner : std::uint8_t {
     formation,
     sharing,
-    private_check,
     contact,
     recovery,
     leave,
     force,
     replace,
     voters,
-    stop_check,
     survey,
-    resize,
-    shrink,
     size_write,
     findings,
     succession,
-    drain,
     recover,
-    witnesses
+    witnesses,
+    peers
   };
-  /// Tells the queries of one round of a `peer_survey` apart.
-  enum class question : std::uint8_t { none, report, epoch, machine, position };
+  /// The questions of `peer_survey`.
+  enum class question : std::uint8_t { none, report, epoch, machine, absence, position };
 
   owner to{};
   std::uint64_t number = 0;  ///< has a meaning only for the owner
@@ -59,6 +56,7 @@ struct node_reply {
   std::string path{};                                      ///< of the former vote, after a force
   std::vector<std::pair<node_id, std::string>> answers{};  ///< of the members that answered a query
   std::string problem{};                                   ///< why the register was not shared
+  bool is_partial = false;  ///< another reply with this ticket follows: see `action::ask_members`
 };
 
 namespace action {
@@ -81,6 +79,7 @@ struct ask_members {
   bytes payload;
   std::vector<node_id> members;
   duration timeout;
+  bool reports_each = false;  ///< a partial reply with each answer comes before that
 };
 struct answer_query {
   membership::query asked;
@@ -232,17 +231,38 @@ struct want_replicas {
   std::size_t count;
 };
 
+// --- the directory ---
+
+/// Makes the next start ask at this address whether another process has the node's id: see `original_probe`.
+struct store_twin {
+  endpoint at;
+};
+
+// --- the shards ---
+
+/// `node_core::on_shards_result` follows.
+struct call_shards {
+  call_id call;
+  shard_call what;
+};
+/// `node_core::on_departure` follows for each notice. No value: the node stays after all.
+struct leave_shards {
+  std::optional<leave_notice> notice;
+};
+
 }  // namespace action
 
-using node_action = std::variant<
-    action::set_tags, action::send_message, action::ask_members, action::answer_query, action::use_key,
-    action::leave_cluster, action::move_replica, action::set_detours, action::hint, action::retire,
-    action::cancel_retire, action::found_private_register, action::share_register, action::change_view,
-    action::locate_voters, action::found_register, action::use_voters, action::follow_voters, action::pass_vote,
-    action::read_register, action::change_voter, action::force_register, action::force_from_copy, action::store_genesis,
-    action::start_client, action::move_client, action::bind_client, action::drop_client, action::probe_chain,
-    action::serve_calls, action::refuse_calls, action::leave_register, action::write_size, action::store_size,
-    action::want_replicas, action::forget_view, action::rename_replica, action::resign, action::store_lineage>;
+using node_action =
+    std::variant<action::set_tags, action::send_message, action::ask_members, action::answer_query, action::use_key,
+                 action::leave_cluster, action::move_replica, action::set_detours, action::hint, action::retire,
+                 action::cancel_retire, action::found_private_register, action::share_register, action::change_view,
+                 action::locate_voters, action::found_register, action::use_voters, action::follow_voters,
+                 action::pass_vote, action::read_register, action::change_voter, action::force_register,
+                 action::force_from_copy, action::store_genesis, action::start_client, action::move_client,
+                 action::bind_client, action::drop_client, action::probe_chain, action::serve_calls,
+                 action::refuse_calls, action::leave_register, action::write_size, action::store_size,
+                 action::want_replicas, action::forget_view, action::rename_replica, action::resign,
+                 action::store_lineage, action::store_twin, action::call_shards, action::leave_shards>;
 
 /// Completes a call of the user.
 struct call_result {
@@ -261,6 +281,7 @@ struct node_output {
   std::vector<std::pair<log_level, std::string>> logs;
   std::vector<node_event> events;
   std::vector<call_result> results;
+  std::optional<std::string> going;     ///< set once: the node leaves now, and the cluster then lacks this
   std::optional<std::error_code> stop;  ///< ends the node; no error: it has left
 };
 

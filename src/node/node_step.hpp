@@ -12,6 +12,8 @@
 
 namespace artillery::detail {
 
+class peer_survey;
+
 /// Context of one update of a node's core. Each procedure reads the facts here, and adds its output.
 class node_step {
 public:
@@ -48,9 +50,13 @@ public:
   const time_point now;
   const chain_lives lives;
   node_output& out;
+  peer_survey* survey = nullptr;  ///< set by the core
   bool is_leaving = false;
+  bool waits_to_leave = false;
+  bool has_lost_data = false;  ///< see `loss_recovery::conflict`; set by the core
   recovery_stage recovery = recovery_stage::none;
-  std::set<node_id> others_leaving;        ///< they have asked to be dropped; set by the core
+  std::set<node_id> others_leaving;        ///< they have announced that; set by the core
+  node_id nominee;                         ///< see `stand_in_search`; set by `voter_keeper`
   detail::lineage lineage;                 ///< set by `succession`
   std::uint64_t genesis = 0;               ///< of the chain that the node uses, or used last; set by `size_keeper`
   replication::chain_size known_size;      ///< set by `size_keeper`

@@ -688,7 +688,7 @@ std::optional<time_point> core::upkeep_deadline() const {
   return detail::earlier_of(
       next, detector_.next_deadline(), tail_.next_deadline(persistence_.may_open(ledger_, place_), authority_, place_),
       reconfiguration_.next_deadline(place_), detector_.health().lapse_told_at(authority_.lease(), place_, config_),
-      restart_.stands_alone_at(authority_, place_),
+      restart_.stands_alone_at(authority_, place_, config_),
       restart_.restarts_at(reconfiguration_.restart_asked_at(), authority_, place_, config_));
 }
 
@@ -996,6 +996,10 @@ void core::change(request_id request, const view_change& what, std::optional<tim
 
 void core::hint(const node_id& about, peer_hint what, const step_context& given) {
   const replica_step step = make_step(given);
+  if (config_.awaits_comparison && about == place_.self().node && place_.is_passive()) {
+    if (what == peer_hint::confirmed) return restart_.confirm_copy();
+    if (what == peer_hint::failed) return give_up_place(step);
+  }
   if (what == peer_hint::confirmed) return detector_.health().confirm(about);
   reconfiguration_.hint(about, what, step.now);
   if (what != peer_hint::doubted) ledger_.note_member(about, what != peer_hint::present);
@@ -1282,7 +1286,11 @@ void core::compare_logs(const welcome& peer, const replica_step& step) {
   restart_.election().answered(peer, step.now);
   drop_opened(links_.to_tail(), step);
   if (restart_.election().is_urgent()) links_.to_tail().hurry(step.now);
-  if (!restart_.is_proven_damaged(peer, authority_, place_)) return;
+  if (restart_.is_proven_damaged(peer, authority_, place_)) give_up_place(step);
+}
+
+/// This passive replica lacks committed records, so the chain must not continue with it.
+void core::give_up_place(const replica_step& step) {
   place_.end_passivity();
   place_.remove();
   step.announce(event::kind::removed);

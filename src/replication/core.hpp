@@ -363,6 +363,7 @@ private:
   void welcomed(outgoing_link& link, const certified_peer& by, const bytes& frame, const replica_step& step);
   void reconcile(const welcome& peer, const replica_step& step);
   void compare_logs(const welcome& peer, const replica_step& step);
+  void give_up_place(const replica_step& step);
   void note_unanswered(const outgoing_link& link, const replica_step& step);
 
   // links

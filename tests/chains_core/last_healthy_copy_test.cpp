@@ -49,17 +49,23 @@ struct head_beside_spare {
   step at{own, known, out, next_request};
 };
 
-TEST_CASE("a leaving node with the only healthy replica waits, and gets a successor at once", "[chains][life]") {
+TEST_CASE("a leaving node waits if fewer than two healthy replicas stay, and gets a successor at once",
+          "[chains][life]") {
   const std::size_t unfit = GENERATE(0U, 1U, 2U, 3U);
   CAPTURE(unfit);
   head_beside_spare head;
   head.make_unfit(unfit);
   const host_list hosts = head.hosts(true);
   departure leave;
-  leave.begin(1, {}, head.known.now);
-  leave.update(head.fleet.rows(), hosts, true, head.at);
+  const std::set<node_id> running = head.fleet.present();
+  leave.on_notice(detail::leave_notice{.can_root_change = true, .staying = {running.begin(), running.end()}});
+  table_copy copy;
+  copy.flush(table_copy::interest::bystander, head.at);
+  REQUIRE(copy.on_read(std::get<action::read_table>(head.out.actions.at(0)).request, head.fleet.table().read({}),
+                       &head.fleet.rows(), head.at));
+  leave.update(copy, hosts, true, head.at);
 
-  const bool is_needed = unfit == 2;
+  const bool is_needed = unfit == 1 || unfit == 2;
   CHECK(leave.is_released(0) == !is_needed);
   sim::ideal_table table = head.fleet.table();
   table_update planned = plan(head.fleet.rows(), hosts, head.own, head.known.now, 0);

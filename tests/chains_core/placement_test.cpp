@@ -187,7 +187,7 @@ TEST_CASE("a node gets only as many replicas as its disk holds", "[chains][place
   for (const node_id& each : all) fleet.change_row(each, report_sizes);
   const node_id small = fleet.add();
   fleet.tick();
-  fleet.change_row(small, [](auto& row) { row.free_bytes = 7 * size / 2; });
+  fleet.change_row(small, [](auto& row) { row.free_bytes = 15 * size / 4; });
   REQUIRE(fleet.settle());
   CHECK(fleet.replicas_at(small) == 2);
 

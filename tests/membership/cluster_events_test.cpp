@@ -99,7 +99,7 @@ TEST_CASE("answers that are not fetched are dropped beyond the limit, and the en
   asio::io_context context;
   membership::query_streams streams{250};
   for (std::uint64_t query = 1; query <= 2; ++query) {  // the first one frees its bytes
-    REQUIRE(streams.open(query, 1));
+    REQUIRE(streams.open(query, "topic", 1));
     for (int i = 0; i < 5; ++i) streams.push({query, membership::answer{{}, bytes{std::string(100, 'x')}}});
     streams.push({query, membership::query_end{5, 5, 5}});
     std::vector<membership::query_progress> got;

@@ -6,6 +6,7 @@
 
 #include "catch.hpp"
 #include "node/life_cycle/copy_policy.hpp"
+#include "node/life_cycle/leave_rule.hpp"
 #include "node/life_cycle/witnesses.hpp"
 
 namespace artillery::detail::life_cycle_tests {
@@ -27,6 +28,7 @@ std::vector<node_id> ids(std::string_view names) {
 struct reported_chain {
   replication::view chain;
   peer_reports reports;
+  peer_reports earlier;
 
   reported_chain(std::string_view replicas, std::string_view voters, std::string_view running) {
     chain.epoch = 5;
@@ -37,13 +39,12 @@ struct reported_chain {
       of(each).epoch = replicas.find(each) == std::string_view::npos ? 0 : chain.epoch;
     }
   }
+  void silence(char name) { earlier.insert(reports.extract(id(name))); }
   peer_report& of(char name) { return reports[id(name)]; }
   [[nodiscard]] release_verdict release(char name, std::size_t copies_min = 1) const {
     release_request asked{id(name), copies_min};
-    for (const replication::member& each : chain.voters) {
-      if (reports.contains(each.id.node)) asked.voters.push_back(each.id.node);
-    }
-    return may_release(asked, chain, reports);
+    for (const replication::member& each : chain.voters) asked.voters.push_back(each.id.node);
+    return may_release(asked, chain, {reports, {}, earlier});
   }
 };
 
@@ -110,6 +111,77 @@ TEST_CASE("nodes that leave neither rely on each other nor wait for each other",
   }
 }
 
+TEST_CASE("a silent node keeps its offer, but counts neither as a copy nor as a vote", "[node][life]") {
+  reported_chain all{"ab", "abc", "abcd"};
+  all.silence('b');
+  all.silence('d');
+  const release_verdict verdict = all.release('a');
+  CHECK(verdict.is_last_copy);
+  CHECK(verdict.is_vote_needed);
+  CHECK(verdict.successors == ids("bcd"));
+  all.earlier.at(id('d')).is_leaving = true;
+  CHECK(all.release('a').successors == ids("bc"));
+}
+
+TEST_CASE("a node without room offers only for a last copy or a needed vote", "[node][life]") {
+  reported_chain all{"ab", "", "abd"};
+  all.of('d').is_sound = false;
+  CHECK_FALSE(all.release('a', 2).is_worth_waiting());
+  all.of('b').is_leaving = true;
+  CHECK(all.release('a', 2).successors == ids("d"));
+}
+
+TEST_CASE("a needed voter without a replica waits for the copies of others", "[node][life]") {
+  reported_chain all{"a", "abd", "abd"};
+  all.of('a').is_leaving = true;
+  const release_verdict verdict = all.release('b');
+  CHECK(verdict.lacks == shortfall::copy);
+  CHECK(verdict.successors == ids("d"));
+  CHECK_FALSE(verdict.is_last_copy);
+}
+
+TEST_CASE("the first row that applies decides a leave", "[node][life]") {
+  using enum leave_step;
+  leave_case given{.verdict = {shortfall::copy, ids("b"), ids("d")}};
+  CHECK(next_leave_step(given) == wait_for_copy);
+  SECTION("the caller takes the responsibility") {
+    given.manner = GENERATE(leave_manner::restart, leave_manner::force);
+    CHECK(next_leave_step(given) == go);
+  }
+  SECTION("nobody offers") {
+    given.verdict = {.lacks = shortfall::copy, .is_last_copy = true, .is_vote_needed = true};
+    CHECK(next_leave_step(given) == go);
+  }
+  SECTION("the chain cannot change") {
+    given.outlook = chain_outlook::may_return;
+    CHECK(next_leave_step(given) == go);
+    given.verdict.is_last_copy = true;
+    CHECK(next_leave_step(given) == wait_for_copy);
+    given.outlook = chain_outlook::is_stuck;
+    CHECK(next_leave_step(given) == go);
+    given.is_in_memory = true;
+    CHECK(next_leave_step(given) == wait_for_copy);
+  }
+  SECTION("the time is over") {
+    given.is_overdue = true;
+    CHECK(next_leave_step(given) == go_although_needed);
+    (GENERATE(true, false) ? given.verdict.is_last_copy : given.verdict.is_vote_needed) = true;
+    CHECK(next_leave_step(given) == stay);
+  }
+  SECTION("only the vote is needed") {
+    given.verdict.lacks = shortfall::vote;
+    CHECK(next_leave_step(given) == wait_for_vote);
+  }
+}
+
+TEST_CASE("only a committed record of the same history proves that a copy was reverted", "[node][life]") {
+  const peer_report own{.known = {7}, .last = {4, 90}};
+  CHECK(has_more_committed({.known = {7}, .last = {4, 95}, .commit = 91}, own));
+  CHECK_FALSE(has_more_committed({.known = {7}, .last = {5, 95}, .commit = 90}, own));
+  CHECK_FALSE(has_more_committed({.known = {7}, .last = {3, 95}, .commit = 95}, own));
+  CHECK_FALSE(has_more_committed({.known = {8}, .last = {4, 95}, .commit = 95}, own));
+}
+
 TEST_CASE("the best copy has a complete log, and then the latest committed record", "[node][life]") {
   reported_chain all{"", "", "abc"};
   all.of('a').last = {4, 90};
@@ -125,16 +197,22 @@ TEST_CASE("the best copy has a complete log, and then the latest committed recor
   CHECK(best_copy(id('c'), all.reports) == id('b'));
 }
 
-TEST_CASE("a report survives its encoding, and a cut one is refused or read as that of 0.4", "[node][life]") {
-  const peer_report sent{.known = {7, {1, 3}}, .lineage = {7, 3, 3, 900, {5, 6}}, .missing = {"db1"}, .commit = 6};
+TEST_CASE("a report survives its encoding, and a cut one is refused or read as that of an older release",
+          "[node][life]") {
+  const peer_report sent{.known = {7, {1, 3}},
+                         .lineage = {7, 3, 3, 900, {5, 6}},
+                         .missing = {"db1"},
+                         .named_voters = ids("d"),
+                         .voter_port = 7001,
+                         .commit = 6};
   const bytes encoded = encode_peer_report(sent);
   const auto read = decode_peer_report(std::string{encoded.text()} + "a later field");
   REQUIRE(read);
   CHECK(encode_peer_report(*read) == encoded);
   for (std::size_t size = 1; size < encoded.size(); ++size) {
     if (const auto cut = decode_peer_report(encoded.text().substr(0, size))) {
-      CHECK(cut->runs == peer_report::release::of_0_4);
-      CHECK(cut->lineage == lineage{});
+      CHECK_FALSE(cut->voter_port);
+      CHECK(cut->lineage == (cut->runs == peer_report::release::of_0_4 ? lineage{} : sent.lineage));
     }
   }
 }
@@ -170,8 +248,6 @@ struct accusing_node {
   replication::replica_status own;
   witnesses accuser;
   time_point now{1h};
-  duration delay{};  ///< of the answers
-  std::vector<witness_step::query> open;
 
   accusing_node() { own.accused = ids("b"); }
   /// Returns the answer of a node with this replica. Its own probes are answered by `reached`.
@@ -185,14 +261,14 @@ struct accusing_node {
     asked.update(step);
     std::vector<std::pair<node_id, std::string>> answers;
     for (const node_id& each : ids(reached)) answers.emplace_back(each, "");
-    if (!step.queries.empty()) asked.on_answers(step.queries.front().number, answers);
+    if (!step.queries.empty()) asked.on_answers(step.queries.front().number, {}, answers);
     asked.update(step);
     return std::string{step.answers.at(0).second.text()};
   }
   /// Runs a round in which these nodes answer. Returns whether it confirms the accusation.
   bool round(std::string_view answering, std::string_view reached_by_c, bool does_b_serve = true) {
-    if (open.empty()) now += 1s;
-    witness_step step{id('a'), now, {&own}, ids("bc"), std::move(open)};
+    now += 1s;
+    witness_step step{id('a'), now, {&own}, ids("bc")};
     accuser.update(step);
     const witness_step::query asked = std::exchange(step.queries, {}).at(0);
     replication::replica_status other;
@@ -200,10 +276,8 @@ struct accusing_node {
     std::vector<std::pair<node_id, std::string>> answers;
     for (const char each : answering)
       answers.emplace_back(id(each), testimony_of(each, asked.payload, other, reached_by_c));
-    accuser.on_answers(asked.number, answers);
-    step.now = now += delay;
+    accuser.on_answers(asked.number, {}, answers);
     accuser.update(step);
-    open = step.queries;
     return !step.confirmed.empty();
   }
 };
@@ -220,25 +294,28 @@ TEST_CASE("a host that loses packets gets no confirmation against a healthy repl
   }
 }
 
-TEST_CASE("answers that need a retransmission postpone the confirmation, but not for good", "[node][life]") {
-  const auto is_confirmed = [](int rounds_per_delay) {
-    accusing_node a;
-    for (int i = 1; i < 500; ++i) {
-      a.delay = i % rounds_per_delay == 0 ? 200ms : 1ms;
-      if (a.round("bc", "b")) return true;
-    }
-    return false;
-  };
-  CHECK_FALSE(is_confirmed(10));
-  CHECK(is_confirmed(40));
-  CHECK(is_confirmed(3));  // the accusation outlasts 64 delays
+TEST_CASE("a witness answers many questions about one node with one probe", "[node][life]") {
+  accusing_node a;
+  witness_step of_a{id('a'), a.now, {&a.own}, ids("bc")};
+  a.accuser.update(of_a);
+  membership::query question;
+  question.payload = of_a.queries.at(0).payload;
+  witnesses c;
+  for (int i = 0; i < 100; ++i) c.on_question(question);
+  witness_step step{id('c'), a.now};
+  c.update(step);
+  REQUIRE(step.queries.size() == 1);
+  const bool was_sent = GENERATE(true, false);
+  c.on_answers(step.queries.front().number, was_sent ? std::error_code{} : errc::would_overflow, {});
+  c.update(step);
+  CHECK(step.answers.size() == (was_sent ? 100 : 0));
 }
 
 TEST_CASE("a lasting fault between two replicas is confirmed in the end", "[node][life]") {
   accusing_node a;
   int rounds = 1;
   while (rounds < 100 && !a.round("c", "b")) ++rounds;
-  CHECK(rounds == 16);
+  CHECK(rounds == 64);
 }
 
 }  // namespace

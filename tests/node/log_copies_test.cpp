@@ -10,6 +10,7 @@
 #include "catch.hpp"
 #include "node/core.hpp"
 #include "node/diagnosis/advice.hpp"
+#include "surveyed_step.hpp"
 
 using namespace artillery;
 using namespace artillery::detail;
@@ -22,6 +23,7 @@ namespace {
 struct chain_with_log {
   node_settings settings;
   node_facts facts;
+  peer_survey survey;
   leave_procedure leaving;
   replace_procedure replacing;
   force_procedure forcing{time_point{}};
@@ -48,7 +50,7 @@ struct chain_with_log {
   }
   void update(duration later = {}) {
     facts.now += later;
-    node_step now{settings, facts, out};
+    surveyed_step now{settings, facts, out, survey};
     leaving.update(now);
     replacing.update(now, true);
     static_cast<void>(forcing.update(now, successor, true, false));
@@ -68,9 +70,7 @@ struct chain_with_log {
         node_reply reply{asked->reply};
         for (const node_id& who : asked->members)
           reply.answers.emplace_back(who, answer_to(asked->reply.asks, who.low == 2 ? of_b : of_c));
-        if (reply.of.to == ticket::owner::leave) leaving.on_reply(reply);
-        if (reply.of.to == ticket::owner::replace) replacing.on_reply(reply);
-        if (reply.of.to == ticket::owner::stop_check) stopping.on_reply(reply);
+        survey.on_reply(reply);
       }
     }
   }
@@ -242,8 +242,8 @@ TEST_CASE("no node can stop while another one is silent, has restarted, or uses 
     node_reply reply{std::get<action::ask_members>(all.out.actions.at(0)).reply};
     reply.answers.emplace_back(node_id{0, 2}, encode_peer_report({.epoch = 2}).text());
     if (of_c) reply.answers.emplace_back(node_id{0, 3}, encode_peer_report(*of_c).text());
-    all.stopping.on_reply(reply);
-    all.update();
+    all.survey.on_reply(reply);
+    all.update(1s);
     return all.out.results.at(0).text;
   };
   CHECK(obstacle(peer_report{.epoch = 2}).empty());

@@ -8,6 +8,7 @@
 
 #include "catch.hpp"
 #include "node/chain_tags.hpp"
+#include "surveyed_step.hpp"
 
 namespace artillery::detail::loss_recovery_tests {
 namespace {
@@ -19,6 +20,7 @@ using membership::member_state;
 struct restarted_replica {
   node_settings settings{.id = {0, 1}, .name = "n1", .cluster = {}, .expect = 3};
   node_facts facts;
+  peer_survey survey;
   loss_recovery recovery;
   std::map<std::uint64_t, peer_report> reports;        ///< of the nodes that answer
   std::map<std::uint64_t, std::string> older_answers;  ///< on the topic of copies, from nodes that send no report
@@ -42,8 +44,10 @@ struct restarted_replica {
   bool restarts() {
     for (int i = 0; i < 40; ++i, facts.now += std::chrono::milliseconds{100}) {
       node_output out;
-      node_step step{settings, facts, out};
-      recovery.update(step, true);
+      {
+        surveyed_step step{settings, facts, out, survey};
+        recovery.update(step, true);
+      }
       for (const node_action& each : out.actions) {
         if (std::holds_alternative<action::change_view>(each)) return true;
         if (const auto* read = std::get_if<action::read_register>(&each))
@@ -62,7 +66,7 @@ struct restarted_replica {
         reply.answers.emplace_back(who, encode_peer_report(reports.at(who.low)).text());
       }
     }
-    recovery.on_reply(reply);
+    survey.on_reply(reply);
   }
   [[nodiscard]] std::string explanation() const { return recovery.conflict().value_or(chain_conflict{}).explanation; }
 };

@@ -63,13 +63,16 @@ TEST_CASE("a lone node does not serve beside a chain that it may have belonged t
     lone.add_member();
     lone.facts.members.back().tags = {{"replica", "127.0.0.1:2 0000000000000043 3 2"},
                                       {"chain", "genesis 0000000000000007"}};
-    node_step step{lone.settings, lone.facts, lone.out};
-    private_register own{detail::random{1}, step.now};
-    static_cast<void>(own.update(step, false));
+    private_register own{detail::random{1}, lone.facts.now};
+    const auto update = [&] {
+      surveyed_step step{lone.settings, lone.facts, lone.out, lone.survey};
+      static_cast<void>(own.update(step, false));
+    };
+    update();
     node_reply reply{lone.did<action::ask_members>()->reply};
     reply.answers.emplace_back(node_id{0, 2}, encode_peer_report(other).text());
-    own.on_reply(reply);
-    static_cast<void>(own.update(step, false));
+    lone.survey.on_reply(reply);
+    update();
     return !own.conflict();
   };
   const peer_report resized_later{.known = {7, {1, 3}}, .view_epoch = std::uint64_t{1} << 50U};
@@ -167,7 +170,7 @@ TEST_CASE("a resize waits for the replacement of a failed voter, which is a pend
 
 TEST_CASE("a resize of many chains succeeds only if the root still has its size", "[node][resize]") {
   resizing_head head{3, {1, 3, true}};
-  head.resizing.begin_confirm(7, 3, 10s);
+  head.resizing.begin_confirm(7, 10s, 3, {});
   SECTION("it has") {
     head.round();
     check_resize_ends(head, {}, "");

@@ -12,6 +12,7 @@
 #include "node/procedures/resize_procedure.hpp"
 #include "node/procedures/shrink_procedure.hpp"
 #include "node/procedures/size_keeper.hpp"
+#include "surveyed_step.hpp"
 
 namespace artillery::detail {
 
@@ -21,6 +22,7 @@ struct resizing_head {
 
   node_settings settings;
   node_facts facts;
+  peer_survey survey;
   size_keeper keeper{{}};
   shrink_procedure shrinking;
   resize_procedure resizing;
@@ -84,7 +86,7 @@ struct resizing_head {
 
 private:
   peer_report update() {
-    node_step step{settings, facts, out};
+    surveyed_step step{settings, facts, out, survey};
     keeper.update(step, genesis);
     shrinking.update(step);
     resizing.update(step, true);
@@ -101,7 +103,7 @@ private:
       keeper.learn(given.known);
       reply.answers.emplace_back(who, (given.is_older() ? bytes{} : encode_peer_report(given)).text());
     }
-    asked.reply.to == ticket::owner::shrink ? shrinking.on_reply(reply) : resizing.on_reply(reply);
+    survey.on_reply(reply);
   }
 
   std::uint64_t members_ = 0;

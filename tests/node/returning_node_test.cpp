@@ -14,6 +14,7 @@
 #include "node/procedures/formation.hpp"
 #include "node/procedures/recover_procedure.hpp"
 #include "replication/views/epoch_layout.hpp"
+#include "surveyed_step.hpp"
 
 namespace artillery::detail::returning_node_tests {
 namespace {
@@ -49,6 +50,7 @@ struct returning_node {
   recover_procedure recover{{}};
   succession successor{{}};
   membership::tag_map tags;
+  peer_survey survey;
   node_output out;
 
   returning_node() {
@@ -79,7 +81,7 @@ struct returning_node {
   std::string after(duration time) {
     facts.now += time;
     out = {};
-    node_step step{settings, facts, out};
+    surveyed_step step{settings, facts, out, survey};
     if (!chain) chain.emplace(step, joined_chain{stored_genesis, {}});
     successor.describe(step);
     chain->update(step);
@@ -109,7 +111,7 @@ struct returning_node {
     REQUIRE(did<action::ask_members>());
     node_reply reply{did<action::ask_members>()->reply};
     reply.answers.emplace_back(node_id{0, 2}, encode_peer_report(other).text());
-    recover.on_reply(reply);
+    survey.on_reply(reply);
     after(0s);
     return out.results.at(0).recovery;
   }

@@ -5,6 +5,7 @@
 #include "catch.hpp"
 #include "node/chain_tags.hpp"
 #include "node/procedures/replace_procedure.hpp"
+#include "surveyed_step.hpp"
 
 namespace artillery::detail::voter_tests {
 namespace {
@@ -30,6 +31,8 @@ struct voting_node {
   node_facts facts;
   replication::view& chain = facts.replica.view;
   std::string staying;
+  node_id nominee;
+  peer_survey survey;
   voter_keeper keeper;
   replace_procedure replace;
   node_output out;
@@ -77,10 +80,13 @@ struct voting_node {
   std::string after(duration time) {
     facts.now += time;
     out = {};
-    node_step step{settings, facts, out};
-    for (const char each : staying) step.confirmed_staying.push_back(id(each));
-    replace.update(step, true);
-    keeper.update(step);
+    {
+      surveyed_step step{settings, facts, out, survey};
+      for (const char each : staying) step.confirmed_staying.push_back(id(each));
+      replace.update(step, true);
+      keeper.update(step);
+      nominee = step.nominee;
+    }
     std::string names;
     if (const auto* change = find<action::change_voter>()) {
       for (const replication::member& each : change->what.to) names += static_cast<char>(each.id.node.low);
@@ -105,7 +111,7 @@ struct voting_node {
                                              .epoch = chain.epoch,
                                              .has_size = true});
     for (const char each : names) reply.answers.emplace_back(id(each), answer.text());
-    keeper.on_reply(reply);
+    survey.on_reply(reply);
     after(0s);
     const auto* const change = find<action::change_view>();
     return change == nullptr ? std::nullopt : std::optional{change->what};
@@ -128,6 +134,25 @@ TEST_CASE("a vote follows the replica at once", "[node][voters]") {
     a.member('c').tags.clear();
   }
   CHECK(a.after(0s) == "abd");
+}
+
+TEST_CASE("a spare takes the vote of an absent node after it has answered its nomination", "[node][voters]") {
+  voting_node a{"ab", "abc"};
+  a.set("cef", member_state::failed);
+  const auto answer = [&](bool stays) {
+    node_reply reply{a.find<action::ask_members>()->reply};
+    const peer_report of_d{.can_host = stays, .is_sound = true, .keeps_vote = true, .voter_port = 7001};
+    reply.answers.emplace_back(id('d'), encode_peer_report(of_d).text());
+    a.survey.on_reply(reply);
+    return a.after(1ms);
+  };
+  CHECK(a.after(1s).empty());
+  CHECK(answer(true).empty());
+  CHECK(a.nominee == id('d'));
+  CHECK(a.after(1ms).empty());
+  const bool stays = GENERATE(true, false);
+  CHECK(answer(stays) == (stays ? "abd" : ""));
+  CHECK(a.nominee == (stays ? id('d') : node_id{}));
 }
 
 TEST_CASE("a voter that cannot write for replace_after hands its vote over", "[node][voters]") {

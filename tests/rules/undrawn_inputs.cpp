@@ -6,8 +6,6 @@ namespace rules {
 
 const std::vector<undrawn_input>& undrawn_inputs() {
   static const std::vector<undrawn_input> list{
-      {"src/chains/core.hpp: stay",
-       "a driver sequences it, after a leave of the shards and a failed leave of the root"},
       {"src/chains/core.hpp: swap_replica", "a driver sequences it, in the restore of one shard"},
       {"src/replication/register/register_core.hpp: *",
        "no driver calls it: it is a part of `quorum_core`, which the worlds run"},

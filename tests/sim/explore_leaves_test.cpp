@@ -98,12 +98,12 @@ struct leaves {
       const node_id id{1, i};
       if (has(own.known, i)) chain.replicas.push_back({{id, 1}, {}});
       if (has(voters, i)) chain.voters.push_back({{id, 1}, {}});
-      if (has(voters & own.asked.answered, i)) request.voters.push_back(id);
+      if (has(voters, i)) request.voters.push_back(id);
       const bool is_leaving = has(own.asked.leaving, i);
       if (has(own.asked.answered, i))
         reports[id] = {.can_host = !is_leaving, .is_leaving = is_leaving, .is_sound = true, .epoch = 1};
     }
-    return detail::may_release(request, chain, reports);
+    return detail::may_release(request, chain, {reports});
   }
   void decide(std::size_t at, std::size_t /*other*/) {
     node& own = nodes[at];

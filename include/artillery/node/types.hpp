@@ -427,15 +427,23 @@ public:
     force_ = value;
     return *this;
   }
+  /// If `value` is true, you promise that the node returns with its directory. It then waits for no successor, and the
+  /// shards keep its place for `replace_after`. A node that keeps its data only in memory refuses this.
+  leave_options& restart(bool value = true) noexcept {
+    restart_ = value;
+    return *this;
+  }
   /// @{
   /// Returns the value that was set, or the default.
   [[nodiscard]] duration timeout() const noexcept { return timeout_; }
   [[nodiscard]] bool force() const noexcept { return force_; }
+  [[nodiscard]] bool restart() const noexcept { return restart_; }
   /// @}
 
 private:
   duration timeout_ = default_timeout;
   bool force_ = false;
+  bool restart_ = false;
 };
 
 /// Options of `node::async_force_chain`.

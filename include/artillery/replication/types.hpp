@@ -371,6 +371,10 @@ struct replica_config {
   /// If true, the replica becomes the only one of its chain only after `peer_hint::confirmed` for each replica in
   /// `replica_status::accused`. A node sets this: a host that loses packets sees its healthy peers fail.
   bool has_witnesses = false;
+  /// If true, a passive replica restarts the chain from its disk only after `peer_hint::confirmed` about its own node.
+  /// After `peer_hint::failed` about it, the replica gives up its place. A node sets this, and compares its copy with
+  /// those of the nodes outside the view: its disk may have been reverted.
+  bool awaits_comparison = false;
 
   /// Checks the configuration, as `replica::async_run` does. Returns a description of the first problem, for example
   /// "sessions_max is 0; it must be at least 1". Returns an empty string if the configuration is valid.
@@ -541,7 +545,8 @@ enum class peer_hint : std::uint8_t {
   /// The node leaves or has left at its own request. Like `failed`, but it does not count as a failure. The node is
   /// admitted again after a hint `present`, or after ten seconds.
   left,
-  /// Other nodes confirm the failure of a node in `replica_status::accused`. Has no effect for any other node.
+  /// Other nodes confirm the failure of a node in `replica_status::accused`. See also
+  /// `replica_config::awaits_comparison`.
   confirmed
 };
 

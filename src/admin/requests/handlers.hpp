@@ -19,7 +19,9 @@ class state_times;
 
 /// How requests end the node.
 struct life_cycle {
-  std::function<void(std::string reason, bool force)> leave;  ///< begins to leave the cluster
+  std::function<void(std::string reason, const artillery::leave_options& how)> leave;  ///< begins to leave the cluster
+  /// Calls its argument when the node no longer waits for others, with what the cluster lacks without it.
+  std::function<void(std::function<void(const std::string&)>)> await_going;
   std::function<bool()> is_leaving;
   bool is_embedded = true;  ///< the process may continue after the node has left
 };

@@ -97,8 +97,8 @@ void handle_can_stop(served_node& node, const control::message& request, const r
   }));
 }
 
-/// Replies at once, then begins to leave. The end of the process, or of an embedded node's connection, shows that it is
-/// done.
+/// Replies at once, or with "wait" when the node goes. The end of the process, or of an embedded node's connection,
+/// shows that it is done.
 void handle_leave(const served_node& node, const life_cycle& process, const control::message& request,
                   const reply_handler& done) {
   std::string reason = request.head.contains("reason") ? bytes_field(request.head, "reason") : std::string{};
@@ -106,13 +106,22 @@ void handle_leave(const served_node& node, const life_cycle& process, const cont
     throw bad_field{"'reason' must have at most " + std::to_string(artillery::membership::leave_reason_size_max) +
                     " bytes"};
   }
-  const bool force = flag_field(request.head, "force");
+  const bool restarts = flag_field(request.head, "restart");
+  const auto how =
+      artillery::leave_options{artillery::duration::max()}.force(flag_field(request.head, "force")).restart(restarts);
+  const artillery::node_config& config = node.configuration();
+  if (restarts && config.expect != 0 && (config.directory.empty() || !config.store_objects))
+    throw bad_field{"this node keeps its data only in memory, so it cannot return with it. Leave without --restart"};
   if (process.is_embedded && node.status().membership.is_none())
     return done(
         control::error_reply("not_running", "the node has not started, so it cannot leave. Wait, or stop its program"),
         std::nullopt);
-  done({{"ok", true}, {"embedded", process.is_embedded}}, std::nullopt);
-  process.leave(std::move(reason), force);
+  const auto reply = [done, restarts, is_embedded = process.is_embedded](const std::string& lack) {
+    done({{"ok", true}, {"embedded", is_embedded}, {"restart", restarts}, {"lacks", lack}}, std::nullopt);
+  };
+  // An agent that has not started ends without leaving.
+  flag_field(request.head, "wait") && !node.status().membership.is_none() ? process.await_going(reply) : reply({});
+  process.leave(std::move(reason), how);
 }
 
 }  // namespace

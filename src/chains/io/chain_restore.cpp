@@ -84,7 +84,7 @@ private:
       return end({errc::damaged_data,
                   "the replica has not kept the restored data. See the node's log, and `artillery status`"});
     }
-    own->async_change(replication::view_change::restart(), chains_driver::restart_timeout,
+    own->async_change(replication::view_change::restart(), shard_recovery::restart_timeout,
                       [self = shared_from_this()](std::error_code error) { self->end({error, {}}); });
   }
 
@@ -105,7 +105,7 @@ private:
 
   void survey(next_step next) {
     if (const auto driver = driver_.lock())
-      driver->begin({operator_calls::kind::survey, clock::now() + chains_driver::survey_timeout}, then(next));
+      driver->begin({operator_calls::kind::survey, clock::now() + shard_recovery::survey_timeout}, then(next));
   }
 
   [[nodiscard]] chains_driver::result_handler then(next_step next) {

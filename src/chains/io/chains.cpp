@@ -76,7 +76,7 @@ call_detail::chains_at call_detail::chains_of(const node& at) {
 }
 
 void call_detail::start_survey(const chains_at& at, detail::completion<survey_signature> done) {
-  begin_call(at, {operator_calls::kind::survey, clock::now() + chains_driver::survey_timeout}, std::move(done),
+  begin_call(at, {operator_calls::kind::survey, clock::now() + shard_recovery::survey_timeout}, std::move(done),
              [](auto& ended, call_result result) { ended(result.error, std::move(result.surveyed)); });
 }
 
@@ -101,10 +101,10 @@ void call_detail::start_restart(const chains_at& at, std::size_t chain,
   const auto restart = [own, chain](detail::completion<void(std::error_code)>& ended, const call_result& survey) {
     if (survey.error) return ended(survey.error);
     if (survey.surveyed.chains.at(chain).fuller_copy) return ended(errc::stale_epoch);
-    own->async_change(replication::view_change::restart(), chains_driver::restart_timeout,
+    own->async_change(replication::view_change::restart(), shard_recovery::restart_timeout,
                       [ended = std::move(ended)](std::error_code error) mutable { ended(error); });
   };
-  begin_call(at, {operator_calls::kind::survey, clock::now() + chains_driver::survey_timeout}, std::move(done),
+  begin_call(at, {operator_calls::kind::survey, clock::now() + shard_recovery::survey_timeout}, std::move(done),
              restart);
 }
 

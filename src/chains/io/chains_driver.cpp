@@ -7,7 +7,6 @@
 #include <utility>
 #include <variant>
 
-#include "base/deadline.hpp"
 #include "base/entropy.hpp"
 #include "chains/configs.hpp"
 #include "chains/io/root_table.hpp"
@@ -28,10 +27,6 @@ stored_layout stored_in(const chains_folder& folder, const node_config& node) {
   stored_layout stored;
   if (node.expect != 0) static_cast<void>(folder.read(stored));
   return stored;
-}
-
-time_point end_of_call(duration timeout) {
-  return detail::deadline_after(clock::now(), timeout).value_or(time_point::max());
 }
 
 }  // namespace
@@ -120,9 +115,8 @@ void chains_driver::on_event(const membership::event& what) {
   carry_out(std::move(out));
 }
 
-void chains_driver::leave(const leave_options& how, std::function<void(std::error_code)> done) {
-  calls_.emplace(++last_call_, [done = std::move(done)](const call_result& result) { done(result.error); });
-  input([&] { core_.leave(last_call_, how, clock::now()); });
+void chains_driver::leave(std::optional<detail::leave_notice> notice) {
+  input([&] { core_.leave(std::move(notice)); });
 }
 
 void chains_driver::swap_replica(const replica_swaps::request& asked, result_handler done) {
@@ -131,82 +125,10 @@ void chains_driver::swap_replica(const replica_swaps::request& asked, result_han
   input([&] { core_.swap_replica(last_call_, asked); });
 }
 
-void chains_driver::stay() {
-  input([this] { core_.stay(); });
-}
-
-void chains_driver::check_stop(duration timeout, std::function<void(std::error_code, std::string)> done) {
-  begin({operator_calls::kind::check_stop, clock::now() + timeout},
-        [done = std::move(done)](call_result result) { done(result.error, std::move(result.text)); });
-}
-
-void chains_driver::drain(const node_id& which, const drain_options& how,
-                          std::function<void(std::error_code, std::string)> done) {
-  const auto what = how.undo ? operator_calls::kind::cancel_drain : operator_calls::kind::drain;
-  begin({what, end_of_call(std::min(how.timeout, call_options::default_timeout)), which},
-        [done = std::move(done)](call_result result) { done(result.error, std::move(result.text)); });
-}
-
-/// A rebuild refuses an intact table. Then only single chains can be lost.
-void chains_driver::recover(const recover_options& how, recovery_handler done) {
-  begin(rebuild_options{how.is_confirmed, how.ignores_other_keys, how.timeout},
-        [this, how, done = std::move(done)](const call_result& result) {
-          if (result.error == errc::chain_in_use) return restart_lost_chains(how.is_confirmed, done);
-          done(result.error, describe_rebuild(result.error, result.rebuilt));
-        });
-}
-
-void chains_driver::restart_lost_chains(bool is_confirmed, recovery_handler done) {
-  begin({operator_calls::kind::survey, clock::now() + survey_timeout},
-        [this, is_confirmed, done = std::move(done)](const call_result& survey) {
-          if (survey.error) return done(survey.error, {recovery_kind::none, survey.error.message()});
-          std::set<std::size_t> hosted;
-          for (std::size_t i = 0; i < chains_.count; ++i) {
-            if (replica_of(i) != nullptr) hosted.insert(i);
-          }
-          restart_plan plan = plan_restarts(survey.surveyed, survey.answers, hosted);
-          if (!is_confirmed) return done(plan.error, std::move(plan.report));
-          restart_each(std::move(plan), done);
-        });
-}
-
-void chains_driver::restart_each(restart_plan plan, recovery_handler done) {
-  if (!plan.error && plan.chains.empty() && plan.is_partial) {
-    plan.error = errc::chain_stopped;
-    plan.report.explanation = "only some of the lost shards were recovered. " + plan.report.explanation;
-  }
-  if (plan.error || plan.chains.empty()) return done(plan.error, std::move(plan.report));
-  const std::size_t chain = plan.chains.back();
-  plan.chains.pop_back();
-  auto next = [this, chain, plan = std::move(plan), done = std::move(done)](std::error_code error) mutable {
-    plan.error = error;
-    if (error)
-      plan.report.explanation = "shard " + std::to_string(chain) + " was not restarted (" + error.message() +
-                                "): see the status, and retry if it still has no replica";
-    restart_each(std::move(plan), std::move(done));
-  };
-  const auto own = replica_of(chain);
-  if (own == nullptr) return next(errc::not_serving);
-  own->async_change(replication::view_change::restart(), restart_timeout, (*parts_.on_strand)(std::move(next)));
-}
-
-void chains_driver::check_resize(std::size_t copies, const resize_options& how, resize_handler done) {
-  begin({operator_calls::kind::check_resize, end_of_call(how.timeout), {}, copies},
-        [done = std::move(done)](call_result result) {
-          done(result.error, {result.former_copies, result.former_copies, std::move(result.text)});
-        });
-}
-
-void chains_driver::resize(std::size_t copies, const resize_options& how, resize_handler done) {
-  begin({operator_calls::kind::resize, end_of_call(how.timeout), {}, copies}, [copies, done = std::move(done)](
-                                                                                  call_result result) {
-    done(result.error, {result.error ? result.former_copies : copies, result.former_copies, std::move(result.text)});
+void chains_driver::call(const detail::action::call_shards& asked, std::function<void(detail::call_result)> done) {
+  begin(asked.what, [call = asked.call, done = std::move(done)](call_result result) {
+    done(as_node_result(call, std::move(result)));
   });
-}
-
-void chains_driver::check_settled(duration timeout, std::function<void(std::error_code, std::string)> done) {
-  begin({operator_calls::kind::check_settled, end_of_call(timeout)},
-        [done = std::move(done)](call_result result) { done(result.error, std::move(result.text)); });
 }
 
 void chains_driver::begin(const operator_calls::request& asked, result_handler done) {
@@ -325,8 +247,11 @@ void chains_driver::perform(const action::retire& what) {
 }
 
 void chains_driver::perform(const action::change_view& what) {
-  if (replication::replica* const own = replicas_->find(what.chain))
-    own->async_change(what.what, what.timeout, [](std::error_code) {});
+  const auto ended = [this, call = what.call](std::error_code error) {
+    if (call != 0) input([&] { core_.on_changed(call, error); });
+  };
+  replication::replica* const own = replicas_->find(what.chain);
+  own == nullptr ? ended(errc::not_serving) : own->async_change(what.what, what.timeout, (*parts_.on_strand)(ended));
 }
 
 void chains_driver::perform(const action::hint& what) {

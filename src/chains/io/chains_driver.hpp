@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "chains/core.hpp"
-#include "chains/fuller_copy.hpp"
 #include "chains/io/hosted_replicas.hpp"
 #include "node/io/chains_module.hpp"
 
@@ -22,10 +21,6 @@ class chains_driver final : public detail::chains_module {
 public:
   using result_handler = std::function<void(call_result)>;
 
-  static constexpr duration survey_timeout = std::chrono::seconds{1};
-  /// The replica first waits for the former ones to answer.
-  static constexpr duration restart_timeout = std::chrono::seconds{15};
-
   /// `chains.table` is null if the table is in `root`.
   chains_driver(const net::strand& strand, node_config node, config chains,
                 std::shared_ptr<replication::chain_access> root);
@@ -35,15 +30,8 @@ public:
 
   void start(node_parts parts) override;
   void on_event(const membership::event& what) override;
-  void leave(const leave_options& how, std::function<void(std::error_code)> done) override;
-  void stay() override;
-  void drain(const node_id& which, const drain_options& how,
-             std::function<void(std::error_code, std::string)> done) override;
-  void recover(const recover_options& how, recovery_handler done) override;
-  void check_stop(duration timeout, std::function<void(std::error_code, std::string)> done) override;
-  void check_resize(std::size_t copies, const resize_options& how, resize_handler done) override;
-  void resize(std::size_t copies, const resize_options& how, resize_handler done) override;
-  void check_settled(duration timeout, std::function<void(std::error_code, std::string)> done) override;
+  void leave(std::optional<detail::leave_notice> notice) override;
+  void call(const detail::action::call_shards& asked, std::function<void(detail::call_result)> done) override;
   void stop(std::function<void()> done) override;
 
   // --- any thread ---
@@ -83,8 +71,6 @@ private:
   /// Passes an input to the core, and updates it soon.
   template <class Input>
   void input(Input&& give);
-  void restart_lost_chains(bool is_confirmed, recovery_handler done);
-  void restart_each(restart_plan plan, recovery_handler done);
   void update_soon();
   void update();
   void carry_out(output out);
@@ -108,6 +94,7 @@ private:
   void perform(const action::move_replicas& what);
   void perform(action::set_route& what) { clients_.set_route(std::move(what)); }
   void perform(action::set_tag& what);
+  void perform(action::report_departure& what) const { parts_.on_departure(std::move(what.what)); }
   void perform(action::ask_members& what);
   void perform(action::answer_query& what);
 

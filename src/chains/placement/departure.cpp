@@ -2,15 +2,18 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
+#include <string>
 #include <utility>
+#include <vector>
 
-#include "artillery/error.hpp"
-#include "base/deadline.hpp"
+#include "base/assert.hpp"
 #include "chains/knobs.hpp"
 #include "chains/mutant.hpp"
 #include "chains/reports.hpp"
 #include "node/chain_role.hpp"
-#include "node/life_cycle/copy_policy.hpp"
+#include "node/life_cycle/leave_rule.hpp"
+#include "node/node_names.hpp"
 
 namespace artillery::chains {
 
@@ -28,65 +31,141 @@ bool may_hold_up_tail(const replication::replica_status& here, const host_list& 
   return here.role == replication::role::learner || (was_reader && !here.is_redundant);
 }
 
+/// What one update knows about the other nodes.
+struct shard_evidence {
+  const detail::leave_notice& notice;
+  const table_rows& table;
+  const host_list& hosts;
+  const settings& own;
+  disk_room room{table};
+
+  [[nodiscard]] bool stays(const node_id& who) const {
+    return notice.manner != detail::leave_manner::careful || std::ranges::count(notice.staying, who) != 0;
+  }
+  [[nodiscard]] bool has_room(const node_id& who, std::size_t chain) const {
+    const auto row = table.nodes.find(who);
+    return row == table.nodes.end() || room.missing(row->second, chains_wanted_at(table, who), chain) == 0;
+  }
+  /// The offer of a silent node stands, and its tag still shows it.
+  [[nodiscard]] bool may_offer(const node_id& who) const {
+    const host_list::host* const host = hosts.find(who);
+    const auto row = table.nodes.find(who);
+    return host != nullptr && host->tag.port != 0 && host->tag.is_offered &&
+           (row != table.nodes.end() ? !row->second.is_draining : host->tag.cluster == table.cluster.id);
+  }
+
+  [[nodiscard]] detail::release_verdict judge(std::size_t chain, const replication::view& view) const {
+    detail::survey_result peers{published_reports(chain, view, table, hosts, own.id)};
+    std::erase_if(peers.answered, [&](const auto& each) { return each.first != own.id && !stays(each.first); });
+    for (auto& [who, report] : peers.answered)
+      report.is_sound = report.is_sound && (report.epoch != 0 || has_room(who, chain));
+    detail::release_request asked{own.id, detail::copies_floor(table.cluster.copies, own.replicas_min)};
+    asked.is_table_voter = notice.is_vote_needed;
+    std::ranges::copy_if(notice.awaited, std::back_inserter(asked.newcomers),
+                         [&](const node_id& who) { return may_offer(who); });
+    detail::release_verdict verdict = detail::may_release(asked, view, peers);
+    verdict.is_vote_needed = notice.is_vote_needed;
+    return verdict;
+  }
+
+  /// A shard that is not here concerns a needed voter of the root only while another leave may depend on the table.
+  [[nodiscard]] bool depends_on_vote(const replication::view& view) const {
+    return notice.is_vote_needed && std::ranges::any_of(view.replicas, [&](const replication::member& each) {
+             const node_id& who = each.id.node;
+             return hosts.is_leaving(who) || std::ranges::count(notice.awaited, who) != 0 ||
+                    (who != own.id && hosts.is_present(who) && !stays(who));
+           });
+  }
+};
+
+/// Collects the verdicts on single shards for the operator.
+class departure_remark {
+public:
+  void add(std::size_t chain, detail::leave_step next, const detail::release_verdict& verdict, bool is_here) {
+    if (next != detail::leave_step::go) {
+      awaited_.push_back(std::to_string(chain));
+      successors_.insert(verdict.successors.begin(), verdict.successors.end());
+    } else if (is_here && !verdict.is_safe()) {
+      (verdict.is_last_copy ? lost_ : short_).push_back(std::to_string(chain));
+    }
+  }
+
+  [[nodiscard]] std::string text(const shard_evidence& known) const {
+    if (awaited_.empty()) {
+      const std::string lost =
+          lost_.empty() ? "" : "no other running node has a copy of these shards: " + detail::listed(lost_);
+      if (short_.empty()) return lost;
+      return lost + (lost.empty() ? "" : "; ") + "these shards have too few healthy copies: " + detail::listed(short_);
+    }
+    std::vector<std::string> names;
+    for (const node_id& each : successors_) {
+      const bool has_room = known.has_room(each, known.room.smallest_chain());
+      names.push_back(known.hosts.name_of(each) + (!known.stays(each) ? " (no answer)"
+                                                   : has_room         ? ""
+                                                                      : " (no room on its disk)"));
+    }
+    return "waiting until another node has a copy of these shards: " + detail::listed(awaited_) +
+           "; the candidates are " + detail::listed(names);
+  }
+
+private:
+  std::vector<std::string> awaited_;
+  std::vector<std::string> lost_;
+  std::vector<std::string> short_;
+  std::set<node_id> successors_;
+};
+
 }  // namespace
 
-void departure::begin(call_id call, const leave_options& how, time_point now) {
-  calls_.push_back(call);
-  if (!since_) since_ = needed_until_ = now;
-  until_ = std::max(until_, detail::deadline_after(now, how.timeout()).value_or(time_point::max()));
-  is_forced_ = is_forced_ || how.force();
+void departure::on_notice(std::optional<detail::leave_notice> notice) {
+  if (!notice) *this = {};
+  notice_ = std::move(notice);
+  reported_.reset();
 }
 
-void departure::update(const table_rows& table, const host_list& hosts, bool has_table, step& at) {
-  if (!since_) return;
-  // Only the last copy is worth an endless wait.
-  const bool is_overdue =
-      at.now() >= until_ || knobs::departure_wait.reached_if(at.now() >= *since_ + knobs::departure_wait.value());
-  const std::set<std::size_t> were_released = std::exchange(released_, {});
-  std::string needed;
-  for (const auto& [chain, own] : at.facts.replicas) {
-    const replication::replica_status& here = own.status;
-    if (!detail::is_replica_role(here.role)) {
-      if (own.failure.empty() && may_hold_up_tail(here, hosts)) notifies_until_ = at.now() + departure_notice_time;
-      continue;
-    }
-    const detail::peer_reports reports = published_reports(chain, here.view, table, hosts, at.settings.id);
-    const auto verdict = detail::may_release({at.settings.id, at.settings.replicas_min}, here.view, reports);
-    const bool is_last_copy = verdict.holders.empty();
-    // Without the table, no node can take the copy. One on a disk returns with this node.
-    const bool may_wait = is_last_copy ? has_table || !at.settings.stores_objects : has_table && !is_overdue;
-    if (verdict.is_worth_waiting() && may_wait && !is_forced_ && !calls_.empty() &&
-        !mutant(chains_mutation::leaves_last_copy)) {
-      needed += (needed.empty() ? "" : ", ") + std::to_string(chain);
-    } else if (!is_last_copy) {
-      released_.insert(chain);
-      if (verdict.is_worth_waiting() && !were_released.contains(chain))
-        at.log(log_level::warning, "this node leaves shard " + std::to_string(chain) +
-                                       " with fewer healthy replicas than `replicas_min`, so its writes may stop. "
-                                       "Start this node again, or wait for another one to join");
-    }
+void departure::update(table_copy& copy, const host_list& hosts, bool has_table, step& at) {
+  if (!notice_) return;
+  if (table_asked_ == 0) table_asked_ = copy.refresh(at);
+  const shard_evidence known{*notice_, copy.rows(), hosts, at.settings};
+  // An external table that has answered this call may return, like a node that is silent.
+  const bool can_change = at.settings.has_root ? notice_->can_root_change : has_table || copy.is_from(table_asked_);
+  const auto outlook = can_change ? detail::chain_outlook::can_change : detail::chain_outlook::is_stuck;
+  detail::departure_report report{*notice_};
+  departure_remark remark;
+  released_.clear();
+  for (std::size_t chain = 0; chain < at.settings.count; ++chain) {
+    const auto own = at.facts.replicas.find(chain);
+    const bool is_here = own != at.facts.replicas.end() && detail::is_replica_role(own->second.status.role);
+    replication::view view = is_here ? own->second.status.view : known.table.view_of(chain);
+    if (!is_here) std::erase_if(view.replicas, [&](const auto& each) { return each.id.node == at.settings.id; });
+    if (!is_here && !known.depends_on_vote(view)) continue;
+    const detail::release_verdict verdict = known.judge(chain, view);
+    const detail::leave_step next = mutant(chains_mutation::leaves_last_copy)
+                                        ? detail::leave_step::go
+                                        : detail::next_leave_step({notice_->manner, verdict, outlook,
+                                                                   !at.settings.stores_objects, notice_->is_overdue});
+    report.next = std::max(report.next, next);
+    remark.add(chain, next, verdict, is_here);
+    if (is_here && next <= detail::leave_step::go_although_needed && !verdict.is_last_copy) released_.insert(chain);
   }
-  if (calls_.empty()) return;
-  const bool was_waiting = !remark_.empty();
-  remark_ = needed.empty() ? "" : "waiting until another node has a copy of these shards: " + needed;
+  report.has_withdrawn = has_withdrawn(report.next > detail::leave_step::go_although_needed, hosts, at);
+  report.remark = remark.text(known);
+  ARTILLERY_INVARIANT(notice_->manner == detail::leave_manner::careful || report.next == detail::leave_step::go);
+  if (std::exchange(reported_, report) != report) at.act(action::report_departure{std::move(report)});
   at.wake_after(departure_interval);
-  if (needed.empty()) {
-    if (!released_.empty()) notifies_until_ = at.now() + departure_notice_time;
-    const time_point gives_up_at = needed_until_ + knobs::withdrawal_time_max.value();
-    if (at.is_due(notifies_until_) || knobs::withdrawal_time_max.reached_if(at.is_due(gives_up_at))) complete({}, at);
-    return;
-  }
-  needed_until_ = at.now();
-  if (!was_waiting) at.log(log_level::warning, "leaving: " + remark_);
-  if (!at.is_due(until_)) return;
-  at.log(log_level::error, "this node stays, since it has the last copy of these shards: " + needed +
-                               ". Start their other nodes, wait longer, or leave by force");
-  complete(errc::last_copy, at);
-  *this = {};
 }
 
-void departure::complete(std::error_code error, step& at) {
-  for (const call_id each : std::exchange(calls_, {})) at.out.results.push_back({each, error});
+bool departure::has_withdrawn(bool is_needed, const host_list& hosts, step& at) {
+  const auto holds_up_tail = [&](const auto& each) {
+    const replication::replica_status& here = each.second.status;
+    return !detail::is_replica_role(here.role) && each.second.failure.empty() && may_hold_up_tail(here, hosts);
+  };
+  if (!released_.empty() || std::ranges::any_of(at.facts.replicas, holds_up_tail))
+    notifies_until_ = at.now() + departure_notice_time;
+  if (is_needed || !needed_until_) needed_until_ = at.now();
+  if (is_needed) return false;
+  const time_point gives_up_at = *needed_until_ + knobs::withdrawal_time_max.value();
+  return at.is_due(notifies_until_) || knobs::withdrawal_time_max.reached_if(at.is_due(gives_up_at));
 }
 
 }  // namespace artillery::chains

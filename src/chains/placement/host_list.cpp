@@ -23,6 +23,7 @@ constexpr unsigned cut_off_bit = 4;
 constexpr unsigned needs_planner_bit = 8;
 constexpr unsigned loading_bit = 16;
 constexpr unsigned leaving_bit = 32;
+constexpr unsigned restart_bit = 64;
 
 /// Removes a number and the space after it. Returns 0 if there is none.
 template <class Number>
@@ -43,7 +44,7 @@ std::optional<std::string_view> find_tag(const membership::member& of, std::stri
 std::string to_string(const host_tag& tag) {
   const unsigned state = static_cast<unsigned>(tag.fitness) | (tag.is_cut_off ? cut_off_bit : 0) |
                          (tag.needs_planner ? needs_planner_bit : 0) | (tag.is_loading ? loading_bit : 0) |
-                         (tag.is_leaving ? leaving_bit : 0);
+                         (tag.is_leaving ? leaving_bit : 0) | (tag.will_restart ? restart_bit : 0);
   std::vector<std::uint64_t> rest{tag.backup, state, tag.proof.chain, tag.proof.epoch, tag.proof.incarnation};
   // The tag of 0.3 ends before the state.
   while (rest.size() > 2 && rest.back() == 0) rest.pop_back();
@@ -69,6 +70,7 @@ void host_list::update(const std::vector<membership::member>& members, std::size
     host& known = next[each.id];
     known.name = each.name;
     known.member_at = each.at;
+    known.boot = each.boot;
     known.zone = find_tag(each, zone_tag).value_or("");
     known.tag.port = take_number<std::uint16_t>(text);
     known.tag.cluster = take_number<std::uint64_t>(text);
@@ -81,6 +83,7 @@ void host_list::update(const std::vector<membership::member>& members, std::size
     known.tag.needs_planner = (state & needs_planner_bit) != 0;
     known.tag.is_loading = (state & loading_bit) != 0;
     known.tag.is_leaving = (state & leaving_bit) != 0;
+    known.tag.will_restart = (state & restart_bit) != 0;
     known.tag.proof = {take_number<std::size_t>(text), take_number<std::uint64_t>(text),
                        take_number<std::uint64_t>(text)};
     const host* const before = find(each.id);
@@ -118,6 +121,11 @@ bool host_list::is_present(const node_id& id) const noexcept {
 bool host_list::is_leaving(const node_id& id) const noexcept {
   const host* const known = find(id);
   return known != nullptr && known->runs && known->tag.is_leaving;
+}
+
+bool host_list::will_restart(const node_id& id) const noexcept {
+  const host* const known = find(id);
+  return known != nullptr && known->tag.will_restart;
 }
 
 bool host_list::is_reimaged(const node_id& id) const noexcept {

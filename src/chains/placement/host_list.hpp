@@ -4,7 +4,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "artillery/clock.hpp"
@@ -34,6 +36,7 @@ struct host_tag {
   bool needs_planner = false;  ///< it is cut off, and is the root's head
   bool is_loading = false;     ///< a replica still reads its directory, some seconds after its start
   bool is_leaving = false;     ///< only that keeps it from being offered, so its replicas still serve
+  bool will_restart = false;   ///< it leaves, but has promised to return with its directory
 };
 [[nodiscard]] std::string to_string(const host_tag& tag);
 
@@ -52,6 +55,7 @@ public:
     time_point worsened_at{};  ///< when `tag.fitness` last became worse
     bool is_older = false;     ///< it runs 0.3
     endpoint member_at{};
+    std::uint64_t boot = 0;
   };
 
   void update(const std::vector<membership::member>& members, std::size_t count, time_point now);
@@ -63,6 +67,11 @@ public:
   [[nodiscard]] bool is_present(const node_id& id) const noexcept;
   /// Whether it leaves, but still serves. Releases up to 0.4 do not publish that.
   [[nodiscard]] bool is_leaving(const node_id& id) const noexcept;
+  /// Whether it has left or leaves with the promise to return.
+  [[nodiscard]] bool will_restart(const node_id& id) const noexcept;
+  /// See `service_record`.
+  [[nodiscard]] bool is_unreliable(const node_id& id) const noexcept { return unreliable_.contains(id); }
+  void set_unreliable(std::set<node_id> nodes) noexcept { unreliable_ = std::move(nodes); }
   /// Whether a present node has the name and the address of this absent one, which has thus lost its directory.
   [[nodiscard]] bool is_reimaged(const node_id& id) const noexcept;
   /// An unknown node counts as absent since this node has run.
@@ -78,6 +87,7 @@ public:
 
 private:
   std::map<node_id, host> hosts_;
+  std::set<node_id> unreliable_;
   time_point began_at_ = time_point::max();
   time_point changed_at_{};
   std::string dissenters_;

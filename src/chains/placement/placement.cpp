@@ -8,35 +8,9 @@
 #include "artillery/chains/types.hpp"
 #include "chains/knobs.hpp"
 #include "chains/mutant.hpp"
+#include "node/life_cycle/copy_policy.hpp"
 
 namespace artillery::chains {
-
-namespace {
-
-std::uint64_t data_at(const node_row& node, std::size_t chain) {
-  const auto found = node.data_bytes.find(chain);
-  return found == node.data_bytes.end() ? 0 : found->second;
-}
-
-std::uint64_t data_of(const table_rows& table, std::size_t chain) {
-  std::uint64_t largest = 0;
-  for (const replication::member& each : table.view_of(chain).replicas) {
-    if (const auto row = table.nodes.find(each.id.node); row != table.nodes.end())
-      largest = std::max(largest, data_at(row->second, chain));
-  }
-  return largest;
-}
-
-std::uint64_t space_for(std::uint64_t data) noexcept {
-  constexpr std::uint64_t of_empty_replica = std::uint64_t{4} << 20U;
-  return of_empty_replica + 2 * data;
-}
-
-}  // namespace
-
-std::uint64_t space_needed(const table_rows& table, std::size_t chain) {
-  return space_for(data_of(table, chain));
-}
 
 bool placement::node_load::has_room() const noexcept {
   return is_present && !is_draining && chains.size() < replicas_per_node_max;
@@ -47,7 +21,7 @@ bool placement::node_load::is_busy() const noexcept {
 }
 
 placement::placement(const table_rows& table, const host_list& hosts, time_point lost_before, time_point unfit_before)
-    : table_{table}, hosts_{hosts}, lost_before_{lost_before}, unfit_before_{unfit_before} {
+    : table_{table}, hosts_{hosts}, lost_before_{lost_before}, unfit_before_{unfit_before}, room_{table} {
   for (const auto& [id, row] : table.nodes) nodes_[id] = {row.zone, hosts.is_present(id), row.is_draining};
   for (auto& [id, node] : nodes_) {
     node.row = &table.nodes.at(id);
@@ -55,9 +29,9 @@ placement::placement(const table_rows& table, const host_list& hosts, time_point
     const host_list::host& known = hosts.all().at(id);
     node.fitness = known.tag.fitness;
     node.needs_relief = node.fitness >= host_fitness::cannot_join && known.worsened_at <= unfit_before;
-    if (!node.row->stalls.empty()) node.fitness = std::max(node.fitness, host_fitness::resting);
+    if (!node.row->stalls.empty() || hosts.is_unreliable(id))
+      node.fitness = std::max(node.fitness, host_fitness::resting);
   }
-  for (std::size_t chain = 0; chain < table.cluster.count; ++chain) data_bytes_.push_back(data_of(table, chain));
   for (const auto& [chain, wanted] : table.wanted) {
     const replication::view& view = table.view_of(chain);
     chains_[chain] = {wanted.nodes, !is_in_place(view, wanted)};
@@ -154,6 +128,42 @@ std::optional<planned_move> placement::next_move() const {
   return next ? next : balance_heads();
 }
 
+/// The largest chains go first, as they are the hardest to place.
+space_shortage placement::plan_drain(const node_id& node) {
+  nodes_.at(node).is_draining = true;
+  std::vector<std::pair<std::size_t, node_id>> copies;
+  for (const auto& [id, each] : nodes_) {
+    for (const std::size_t chain : each.is_draining ? each.chains : std::vector<std::size_t>{})
+      copies.emplace_back(chain, id);
+  }
+  std::ranges::sort(copies, std::ranges::greater{},
+                    [this](const auto& each) { return std::pair{room_.size_of(each.first), each}; });
+  space_shortage lacking;
+  for (const auto& [chain, from] : copies) {
+    std::vector<node_id> nodes = others_than(from, chain);
+    if (const auto to = best_partner(chain, nodes, from)) {
+      nodes.push_back(*to);
+      begin({chain, std::move(nodes)});
+    } else if (const std::uint64_t missing = least_missing(chain); missing != 0) {
+      lacking = {lacking.copies + 1, lacking.bytes + missing};
+    }
+  }
+  return lacking;
+}
+
+space_shortage placement::shortage() const {
+  space_shortage lacking;
+  for (const auto& [chain, load] : chains_) {
+    const auto is_due = [&, index = chain](const node_id& each) {
+      return (!nodes_.at(each).is_present || nodes_.at(each).is_draining) && must_go(each, index);
+    };
+    if (load.nodes.size() >= table_.cluster.copies && std::ranges::none_of(load.nodes, is_due)) continue;
+    if (const std::uint64_t missing = least_missing(chain); missing != 0)
+      lacking = {lacking.copies + 1, lacking.bytes + missing};
+  }
+  return lacking;
+}
+
 // --- the rules, in their order ---
 
 /// After a resize. The surplus replicas withdraw only while all others serve, so a wrong choice loses nothing.
@@ -229,12 +239,14 @@ std::optional<planned_move> placement::add_copy() const {
 
 std::optional<planned_move> placement::replace_node() const {
   for (const auto& [id, node] : nodes_) {
-    if (node.is_present && !node.is_draining) continue;
+    const bool could_stay = node.is_present && !node.is_draining;
+    if (could_stay && !hosts_.is_unreliable(id)) continue;
     for (const std::size_t chain : node.chains) {
       if (!must_go(id, chain)) continue;
       if (auto next = make_room(chain, id)) return next;
       // A chain that lacks a copy does not wait for a new node: its first moves may be stuck.
       const auto to = best_partner(chain, others_than(id, chain), id, !node.is_present);
+      if (to && could_stay && hosts_.is_unreliable(*to)) continue;  // the two would take turns
       if (auto next = to ? move(chain, id, *to) : std::nullopt) return next;
       if (auto next = node.is_present ? std::nullopt : keep_replica(chain, id)) return next;
     }
@@ -334,26 +346,33 @@ bool placement::must_go(const node_id& node, std::size_t chain) const {
       return has_replica_at(view, each) && !is_sound(each);
     });
   if (nodes_.at(node).is_draining) return true;
-  const auto is_present = [this](const node_id& each) { return hosts_.is_present(each); };
   // A node that leaves still passes its copy on.
   const auto runs = [this](const node_id& each) { return hosts_.find(each) != nullptr && hosts_.find(each)->runs; };
-  const bool has_copy = std::ranges::any_of(view.replicas, [&](const auto& each) { return runs(each.id.node); });
+  if (std::ranges::none_of(view.replicas, [&](const auto& each) { return runs(each.id.node); })) return false;
+  if (hosts_.absent_since(node) <= lost_before_ || hosts_.is_reimaged(node) || hosts_.is_unreliable(node)) return true;
   // A chain that waits for this node would hold up the drain of another one.
-  const auto is_drained = [&](const node_id& each) { return is_present(each) && nodes_.at(each).is_draining; };
-  const auto present = std::ranges::count_if(load.nodes, is_present);
-  // With many nodes absent, the others may be about to start. With two copies, each restart leaves only one.
-  const bool is_overdue = hosts_.absent_since(node) <= unfit_before_;
-  const bool has_waited = !is_frozen() || (load.nodes.size() > 2 && is_overdue);
-  // A node that leaves waits for its successor in this case.
-  const node_row* const row = nodes_.at(node).row;
-  const auto stands_in = [&](const node_id& each) {
-    return is_present(each) && (is_sound(each) || !runs(node) || !is_sound(node));
+  const auto is_drained = [&](const node_id& each) { return hosts_.is_present(each) && nodes_.at(each).is_draining; };
+  if (std::ranges::any_of(load.nodes, is_drained)) return true;
+  return !hosts_.will_restart(node) && is_below_floor(chain, node);
+}
+
+/// Whether too few of the wanted nodes remain to wait for this one. A node that leaves waits for its successor then.
+bool placement::is_below_floor(std::size_t chain, const node_id& absent) const {
+  const auto is_sound = [this](const node_id& each) {
+    return hosts_.find(each) == nullptr || hosts_.find(each)->tag.fitness != host_fitness::unfit;
   };
-  const auto remaining = std::ranges::count_if(load.nodes, stands_in);
-  const bool stops_writes = row != nullptr && std::cmp_less(remaining, row->replicas_min) && (runs(node) || is_overdue);
-  const bool cannot_wait =
-      present == 0 || (present == 1 && has_waited) || stops_writes || std::ranges::any_of(load.nodes, is_drained);
-  return has_copy && (hosts_.absent_since(node) <= lost_before_ || cannot_wait || hosts_.is_reimaged(node));
+  const bool is_waiting = hosts_.find(absent) != nullptr && hosts_.find(absent)->runs;
+  // A node that leaves counts only the copies that answer, and that are as healthy as its own.
+  const auto counts = [&](const node_id& each) {
+    if (is_waiting) return hosts_.is_present(each) && (is_sound(each) || !is_sound(absent));
+    return hosts_.is_present(each) || (hosts_.will_restart(each) && hosts_.absent_since(each) > lost_before_);
+  };
+  const auto remaining = std::ranges::count_if(chains_.at(chain).nodes, counts);
+  // A single copy is one failure from a loss. But with many nodes absent, the others may be about to start.
+  if (remaining <= 1 && !is_frozen()) return true;
+  const node_row* const row = nodes_.at(absent).row;
+  const std::size_t floor = detail::copies_floor(table_.cluster.copies, row == nullptr ? 1 : row->replicas_min);
+  return std::cmp_less(remaining, floor) && (is_waiting || hosts_.absent_since(absent) <= unfit_before_);
 }
 
 std::optional<planned_move> placement::spread_over_zones() const {
@@ -425,7 +444,7 @@ std::optional<planned_move> placement::balance_heads() const {
 
 /// Returns the nodes that are fit for the smallest chain. A search for moves to other nodes takes long, and finds none.
 std::vector<const placement::node_load*> placement::possible_targets() const {
-  const auto smallest = static_cast<std::size_t>(std::ranges::min_element(data_bytes_) - data_bytes_.begin());
+  const std::size_t smallest = room_.smallest_chain();
   std::vector<const node_load*> targets;
   for (const auto& [id, node] : nodes_) {
     if (node.has_room() && is_fit(id, smallest)) targets.push_back(&node);
@@ -437,7 +456,7 @@ bool placement::is_fit(const node_id& node, std::size_t chain) const {
   return nodes_.at(node).fitness == host_fitness::fit && has_space(nodes_.at(node), chain);
 }
 
-/// Also counts the data that the node has yet to receive or to report. The only copy of a durable chain needs a disk.
+/// The only copy of a durable chain needs a disk.
 bool placement::has_space(const node_load& node, std::size_t chain) const {
   if (!node.has_disk()) {
     const auto is_durable = [this](const replication::member& each) {
@@ -446,11 +465,25 @@ bool placement::has_space(const node_load& node, std::size_t chain) const {
     };
     return table_.cluster.copies > 1 || std::ranges::none_of(table_.view_of(chain).replicas, is_durable);
   }
-  const auto size_of = [this](std::size_t each) { return each < data_bytes_.size() ? data_bytes_[each] : 0; };
-  std::uint64_t needed = space_for(size_of(chain));
-  for (const std::size_t each : node.chains)
-    needed += size_of(each) - std::min(size_of(each), data_at(*node.row, each));
-  return needed <= *node.row->free_bytes;
+  return room_.missing(*node.row, node.chains, chain) == 0;
+}
+
+/// No new copy may stop the writes of the other chains on a disk. A chain that is being founded is still empty.
+bool placement::takes_copy(const node_id& node, std::size_t chain) const {
+  const node_load& load = nodes_.at(node);
+  const replication::view& view = table_.view_of(chain);
+  return !load.has_disk() || view.epoch == 0 || has_replica_at(view, node) || has_space(load, chain);
+}
+
+/// Returns the fewest bytes that a node lacks to take a copy. 0 if disk space is not the obstacle.
+std::uint64_t placement::least_missing(std::size_t chain) const {
+  std::optional<std::uint64_t> least;
+  for (const auto& [id, node] : nodes_) {
+    if (!node.has_room() || std::ranges::count(node.chains, chain) != 0) continue;
+    const std::uint64_t missing = takes_copy(id, chain) ? 0 : room_.missing(*node.row, node.chains, chain);
+    least = std::min(least.value_or(missing), missing);
+  }
+  return least.value_or(0);
 }
 
 bool placement::loses_last_disk(const node_id& from, const node_id& to, const std::vector<node_id>& others) const {
@@ -483,7 +516,7 @@ std::optional<node_id> placement::best_partner(std::size_t chain, const std::vec
   std::optional<std::tuple<bool, bool, bool, host_fitness, std::ptrdiff_t, std::size_t, bool, std::size_t, node_id>>
       best;
   for (const auto& [id, node] : nodes_) {
-    if (!node.has_room() || id == instead_of || std::ranges::count(others, id) != 0) continue;
+    if (!node.has_room() || id == instead_of || std::ranges::count(others, id) != 0 || !takes_copy(id, chain)) continue;
     const bool may_be_stuck = is_urgent && node.is_busy() && !node.has_replica;
     const auto crowd =
         std::ranges::count_if(zones, [&zone = node.zone](const std::string* each) { return *each == zone; });

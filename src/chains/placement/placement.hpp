@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "chains/placement/disk_room.hpp"
 #include "chains/placement/host_list.hpp"
 #include "chains/table/rows.hpp"
 
@@ -18,8 +19,11 @@ struct planned_move {
   std::vector<node_id> nodes;
 };
 
-/// Returns the free disk space that a node needs for a new replica of this chain, including room to compact it.
-[[nodiscard]] std::uint64_t space_needed(const table_rows& table, std::size_t chain);
+/// The copies for which no disk has room.
+struct space_shortage {
+  std::size_t copies = 0;
+  std::uint64_t bytes = 0;  ///< that the disks lack for them together
+};
 
 /// Counts what the table wants at each node, and finds the next change by the rules of placement
 /// (docs/internals/sharding.md). It keeps references to its arguments.
@@ -34,6 +38,11 @@ public:
   [[nodiscard]] std::optional<planned_move> next_move() const;
   /// Counts a move as begun. Its chain gets no other one from this object.
   void begin(const planned_move& move);
+
+  /// Plans all moves away from this node and from the drained ones, and counts them as begun.
+  [[nodiscard]] space_shortage plan_drain(const node_id& node);
+  /// Returns the copies that are due, but that no move can make for a lack of disk space.
+  [[nodiscard]] space_shortage shortage() const;
 
   /// Whether so many nodes are absent that this may be one side of a network partition. Replicas then move only for
   /// repairs and drains, and no node is forgotten.
@@ -78,6 +87,9 @@ private:
   [[nodiscard]] std::vector<const node_load*> possible_targets() const;
   [[nodiscard]] bool is_fit(const node_id& node, std::size_t chain) const;
   [[nodiscard]] bool has_space(const node_load& node, std::size_t chain) const;
+  [[nodiscard]] bool takes_copy(const node_id& node, std::size_t chain) const;
+  [[nodiscard]] std::uint64_t least_missing(std::size_t chain) const;
+  [[nodiscard]] bool is_below_floor(std::size_t chain, const node_id& absent) const;
   [[nodiscard]] bool loses_last_disk(const node_id& from, const node_id& to, const std::vector<node_id>& others) const;
   [[nodiscard]] bool must_go(const node_id& node, std::size_t chain) const;
   [[nodiscard]] std::size_t in_zone_of(const node_id& node, const std::vector<node_id>& others) const;
@@ -97,9 +109,9 @@ private:
   time_point unfit_before_;
   std::map<node_id, node_load> nodes_;
   std::map<std::size_t, chain_load> chains_;
-  std::size_t members_ = 0;                // nodes that are not drained, and are present or hold a chain
-  std::size_t absent_ = 0;                 // of these
-  std::vector<std::uint64_t> data_bytes_;  // by chain
+  std::size_t members_ = 0;  // nodes that are not drained, and are present or hold a chain
+  std::size_t absent_ = 0;   // of these
+  disk_room room_;
 };
 
 }  // namespace artillery::chains

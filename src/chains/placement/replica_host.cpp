@@ -168,7 +168,8 @@ bool replica_host::should_withdraw(const hosted& own, const situation& now, step
   if (!now.wants_all_copies) return false;
   if (!now.wanted.has(self)) {
     if (!has_arrived(view, now.wanted, now.hosts)) return mutant(chains_mutation::withdraws_early);
-    return detail::may_release({self}, view, published_reports(now.chain, view, now.table, now.hosts, self)).is_safe();
+    return detail::may_release({self}, view, {published_reports(now.chain, view, now.table, now.hosts, self)})
+        .is_safe();
   }
   if (now.here.stopped) return false;  // this may be the only replica that can repair the chain
   // Replicas join at the tail. So each head before the wanted one withdraws, and joins again.

@@ -324,7 +324,7 @@ void cluster::state::cancel_send(std::uint64_t number, const node_id& to) {
 /// Opens the stream of answers before the core sends the query, since it may have ended when that call returns.
 std::error_code cluster::state::query(std::uint64_t number, std::string topic, bytes payload,
                                       const query_options& how) {
-  if (!answers.open(number, options.queries_max)) return errc::would_overflow;
+  if (!answers.open(number, topic, options.queries_max)) return errc::would_overflow;
   std::error_code error;
   const bool ran = call([&](core_type& c, time_point now, effects<event>& out) {
     error = c.query(number, std::move(topic), std::move(payload), how, now, out);

@@ -1,14 +1,17 @@
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <deque>
 #include <map>
 #include <memory>
 #include <mutex>
+#include <string_view>
 #include <system_error>
 #include <utility>
 
+#include "membership/messaging/reserved_queries.hpp"
 #include "membership/notice.hpp"
 #include "net/outlet.hpp"
 
@@ -24,14 +27,19 @@ public:
 
   /// Returns a number for a query.
   [[nodiscard]] std::uint64_t reserve() noexcept { return ++last_number_; }
-  /// Returns false if `queries_max` are open.
-  [[nodiscard]] bool open(std::uint64_t query, std::size_t queries_max) {
+  /// Returns false if `queries_max` are open. Reserved queries have their own places, and their own bytes.
+  [[nodiscard]] bool open(std::uint64_t query, std::string_view topic, std::size_t queries_max) {
     const std::lock_guard guard{mutex_};
     std::erase_if(streams_, [](const auto& each) {
       return each.second->inspect([](const answer_list& list) { return static_cast<bool>(list.ended); });
     });
-    if (streams_.size() >= queries_max) return false;
-    streams_.emplace(query, std::make_shared<stream>(answer_list{bytes_}));
+    const bool is_reserved = is_reserved_topic(topic);
+    const byte_count& budget = is_reserved ? reserved_bytes_ : bytes_;
+    const auto rivals = std::ranges::count_if(streams_, [&](const auto& each) {
+      return each.second->inspect([&](const answer_list& list) { return list.bytes_of_all == budget; });
+    });
+    if (static_cast<std::size_t>(rivals) >= (is_reserved ? reserved_queries_max : queries_max)) return false;
+    streams_.emplace(query, std::make_shared<stream>(answer_list{budget}));
     return true;
   }
   void drop(std::uint64_t query) {
@@ -109,6 +117,7 @@ private:
 
   const std::size_t bytes_max_;
   const byte_count bytes_ = std::make_shared<std::atomic<std::size_t>>(0);
+  const byte_count reserved_bytes_ = std::make_shared<std::atomic<std::size_t>>(0);
   std::atomic<std::uint64_t> last_number_{0};
   mutable std::mutex mutex_;
   std::map<std::uint64_t, std::shared_ptr<stream>> streams_;  // `open` removes those that have ended

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "membership/knobs.hpp"
+#include "membership/messaging/reserved_queries.hpp"
 #include "membership/mutant.hpp"
 
 namespace artillery::membership {
@@ -27,6 +28,12 @@ bool note(std::vector<node_id>& among, const node_id& who) {
   if (std::find(among.begin(), among.end(), who) != among.end()) return mutant(mutation::answers_counted_twice);
   among.push_back(who);
   return true;
+}
+
+/// Counts the queries that compete for places with one on this topic.
+template <class Query>
+std::size_t count_rivals(const std::vector<Query>& all, std::string_view topic) {
+  return static_cast<std::size_t>(std::ranges::count(all, is_reserved_topic(topic), &Query::is_reserved));
 }
 
 /// Sends a direct query to the receivers that have not confirmed it.
@@ -54,7 +61,7 @@ void repeat_direct_query(open_query& what, datagram_channel& datagrams, const st
       datagrams.send(row->at(), writer, step);
     }
   }
-  if (is_confirmed) what.say_at.reset();
+  if (is_confirmed || is_loss_test(what.topic, what.payload.text())) what.say_at.reset();
 }
 
 }  // namespace
@@ -81,12 +88,14 @@ std::error_code queries::validate(const std::string& topic, const bytes& payload
   }
   if (filter_size(options) > query_filter_size_max) return errc::too_large;
   if (payload.size() > query_size_max(settings, topic, options)) return errc::too_large;
-  if (knobs::queries_max.is_reached_by(open_.size(), settings.queries_max)) return errc::would_overflow;
-  return {};
+  const std::size_t open = count_rivals(open_, topic);
+  const bool is_full = is_reserved_topic(topic) ? open >= reserved_queries_max
+                                                : knobs::queries_max.is_reached_by(open, settings.queries_max);
+  return is_full ? errc::would_overflow : std::error_code{};
 }
 
-queries::draft queries::prepare(std::uint64_t call, const query_options& options, const user_events& events,
-                                const step_context& step) {
+queries::draft queries::prepare(std::uint64_t call, std::string_view topic, const query_options& options,
+                                const user_events& events, const step_context& step) {
   auto asks = std::make_shared<question>();
   asks->timeout_ms =
       static_cast<std::uint32_t>(std::chrono::duration_cast<std::chrono::milliseconds>(options.timeout).count());
@@ -97,7 +106,8 @@ queries::draft queries::prepare(std::uint64_t call, const query_options& options
                   .deadline = step.now + options.timeout,
                   .asked = 0,
                   .heard = {},
-                  .answered = {}};
+                  .answered = {},
+                  .is_reserved = is_reserved_topic(topic)};
   bool is_direct = !options.members.empty();
   for (const member_row& row : step.members) {
     if (!row.present() || !is_asked(*asks, row.name(), row.facts->tags)) continue;
@@ -159,14 +169,23 @@ void queries::end_all(const step_context& step) {
 bool queries::admit(const query& asked, const step_context& step) {
   const member_row* asker = step.members.find(asked.origin);
   if (!step.self.is_running() || asker == nullptr) return false;
-  const bool taken = add({.asker = asked.origin,
-                          .boot = asker->standing.boot,
-                          .number = asked.number,
-                          .deadline = step.now + asked.timeout,
-                          .answer = std::nullopt,
-                          .say_at = step.now});
-  ++(taken ? step.counted.queries_heard : step.counted.dropped_over_limit);
-  return taken;
+  // A later process of the same member numbers its queries anew.
+  std::erase_if(heard_,
+                [&](const heard_query& q) { return q.asker == asked.origin && q.boot != asker->standing.boot; });
+  if (is_crowded(asked.topic)) {
+    ++step.counted.dropped_over_limit;
+    return false;
+  }
+  heard_.push_back({.asker = asked.origin,
+                    .boot = asker->standing.boot,
+                    .number = asked.number,
+                    .deadline = step.now + asked.timeout,
+                    .answer = std::nullopt,
+                    .say_at = step.now,
+                    .is_reserved = is_reserved_topic(asked.topic),
+                    .is_loss_test = is_loss_test(asked.topic, asked.payload.text())});
+  ++step.counted.queries_heard;
+  return true;
 }
 
 void queries::on_direct_query(const direct_query& m, messages& direct_messages, user_events& events,
@@ -174,7 +193,7 @@ void queries::on_direct_query(const direct_query& m, messages& direct_messages, 
   if (!step.self.is_running() || m.addressee != step.self.tag()) return;
   const member_row* sender = known_sender(m.sender, m.boot, step);
   if (sender == nullptr) return;  // the query will be repeated
-  if (knobs::queries_heard_max.is_reached_by(heard_.size())) {
+  if (is_crowded(m.topic)) {
     ++step.counted.dropped_over_limit;
     return;
   }
@@ -227,12 +246,9 @@ void queries::on_reply_receipt(const endpoint& from, const reply_receipt& m, con
   heard->say_at.reset();
 }
 
-bool queries::add(heard_query what) {
-  // A later process of the same member numbers its queries anew.
-  std::erase_if(heard_, [&](const heard_query& q) { return q.asker == what.asker && q.boot != what.boot; });
-  if (knobs::queries_heard_max.is_reached_by(heard_.size())) return false;
-  heard_.push_back(std::move(what));
-  return true;
+bool queries::is_crowded(std::string_view topic) const {
+  const std::size_t waiting = count_rivals(heard_, topic);
+  return is_reserved_topic(topic) ? waiting >= reserved_queries_max : knobs::queries_heard_max.is_reached_by(waiting);
 }
 
 heard_query* queries::find(const node_id& asker, std::uint64_t number) noexcept {
@@ -270,6 +286,7 @@ void queries::poll(datagram_channel& datagrams, const step_context& step) {
                          .answers = q.answer.has_value(),
                          .payload = q.answer.value_or(bytes{})},
                    step);
+    if (q.is_loss_test) q.say_at.reset();
   }
 }
 

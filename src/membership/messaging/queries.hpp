@@ -21,6 +21,7 @@ struct open_query {
   std::uint64_t asked = 0;
   std::vector<node_id> heard;
   std::vector<node_id> answered;
+  bool is_reserved = false;
   // of a direct query
   std::vector<node_id> receivers = {};
   std::string topic = {};
@@ -39,6 +40,8 @@ struct heard_query {
   time_point deadline;
   std::optional<bytes> answer;
   std::optional<time_point> say_at;  ///< when to send the reply; none: its receipt has arrived
+  bool is_reserved = false;
+  bool is_loss_test = false;
 };
 
 /// Returns true if the filter of a query or event selects the member with this name and these tags.
@@ -56,8 +59,8 @@ public:
     std::shared_ptr<const question> asks;  ///< for the event that spreads it; null: the query is direct
   };
   /// Finds the members that a valid query asks. Pass the result to `ask` or `ask_directly`.
-  [[nodiscard]] static draft prepare(std::uint64_t call, const query_options& options, const user_events& events,
-                                     const step_context& step);
+  [[nodiscard]] static draft prepare(std::uint64_t call, std::string_view topic, const query_options& options,
+                                     const user_events& events, const step_context& step);
   void ask(open_query what, const step_context& step);
   void ask_directly(open_query what, std::string topic, bytes payload, std::uint64_t lamport, const step_context& step);
   void on_reply(const endpoint& from, const reply& m, datagram_channel& datagrams, const step_context& step);
@@ -93,8 +96,8 @@ public:
 
 private:
   void end(std::size_t position, const step_context& step);
-  /// Adds a query. Returns false if too many wait.
-  bool add(heard_query what);
+  /// Whether so many queries of others wait that one more with this topic is dropped.
+  [[nodiscard]] bool is_crowded(std::string_view topic) const;
   [[nodiscard]] heard_query* find(const node_id& asker, std::uint64_t number) noexcept;
   void forget(const node_id& asker, std::uint64_t number);
   /// Ends own queries whose time is over, and drops those of others.

@@ -83,9 +83,6 @@ inline constexpr std::string_view empty_return_notice =
 
 inline constexpr std::string_view last_copy_leaves_notice =
     "this node leaves as the last running replica, with the only current copy of the chain's data";
-inline constexpr std::string_view last_copy_stays_advice =
-    "this node does not leave: it has the only complete copy of the chain's data, and no other node got one in time. "
-    "Leave later, or by force, which loses the data";
 [[nodiscard]] std::string explain_wait_to_leave(const release_verdict& verdict, const node_step& step);
 
 // --- ids, addresses and keys ---

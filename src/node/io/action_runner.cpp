@@ -56,20 +56,22 @@ void action_runner::perform(action::ask_members& what) {
   membership::query_options options;
   options.members = std::move(what.members);
   options.timeout = what.timeout;
-  modules_.cluster->async_query(std::move(what.topic), std::move(what.payload), options,
-                                on_strand_([this, to = what.reply](std::error_code error, std::uint64_t query) {
-                                  error ? on_reply_({to, error}) : collect_answers(query, {to});
-                                }));
+  modules_.cluster->async_query(
+      std::move(what.topic), std::move(what.payload), options,
+      on_strand_([this, to = what.reply, each = what.reports_each](std::error_code error, std::uint64_t query) {
+        error ? on_reply_({to, error}) : collect_answers(query, each, {to});
+      }));
 }
 
-void action_runner::collect_answers(std::uint64_t query, node_reply so_far) {
-  auto then = [this, query, reply = std::move(so_far)](std::error_code error,
-                                                       const membership::query_progress& next) mutable {
+void action_runner::collect_answers(std::uint64_t query, bool reports_each, node_reply so_far) {
+  auto then = [this, query, reports_each, reply = std::move(so_far)](std::error_code error,
+                                                                     const membership::query_progress& next) mutable {
     const auto* one = std::get_if<membership::answer>(&next);
     reply.error = error;
     if (error || one == nullptr) return on_reply_(std::move(reply));
     reply.answers.emplace_back(one->from, one->payload.text());
-    collect_answers(query, std::move(reply));
+    if (reports_each) on_reply_({.of = reply.of, .answers = {reply.answers.back()}, .is_partial = true});
+    collect_answers(query, reports_each, std::move(reply));
   };
   modules_.cluster->async_next_answer(query, on_strand_(std::move(then)));
 }
@@ -328,6 +330,20 @@ void action_runner::perform(action::store_size& what) {
 
 void action_runner::perform(action::want_replicas& what) {
   modules_.replica->set_replicas_wanted(what.count);
+}
+
+void action_runner::perform(action::store_twin& what) {
+  life_.note_twin(what.at);
+}
+
+// --- the shards ---
+
+void action_runner::perform(action::call_shards& what) {
+  modules_.chains->call(what, on_shards_result_);
+}
+
+void action_runner::perform(action::leave_shards& what) {
+  modules_.chains->leave(std::move(what.notice));
 }
 
 }  // namespace artillery::detail

@@ -18,13 +18,14 @@ namespace artillery::detail {
 /// Carries out the actions of a node's core with the node's modules. Use it on the node's strand.
 class action_runner {
 public:
-  /// `on_reply` is called later, on the strand.
+  /// The handlers are called later, on the strand.
   action_runner(node_modules& modules, node_life& life, const strand_handlers& on_strand,
-                std::function<void(node_reply)> on_reply)
+                std::function<void(node_reply)> on_reply, std::function<void(call_result)> on_shards_result)
       : modules_{modules},
         life_{life},
         on_strand_{on_strand},
         on_reply_{std::move(on_reply)},
+        on_shards_result_{std::move(on_shards_result)},
         joined_file_{on_strand.strand()},
         key_file_{on_strand.strand()} {}
 
@@ -72,6 +73,9 @@ private:
   void perform(action::write_size& what);
   void perform(action::store_size& what);
   void perform(action::want_replicas& what);
+  void perform(action::store_twin& what);
+  void perform(action::call_shards& what);
+  void perform(action::leave_shards& what);
 
   // These return the handlers of operations, by their results.
   [[nodiscard]] auto reply_with_error(std::optional<ticket> to);
@@ -79,12 +83,13 @@ private:
   [[nodiscard]] auto reply_with_register(ticket to);
   /// Writes a file of the folder `register`, and logs a failure.
   void store_file(const std::string& name, std::function<std::error_code()> write);
-  void collect_answers(std::uint64_t query, node_reply so_far);
+  void collect_answers(std::uint64_t query, bool reports_each, node_reply so_far);
 
   node_modules& modules_;
   node_life& life_;
   const strand_handlers& on_strand_;
   std::function<void(node_reply)> on_reply_;
+  std::function<void(call_result)> on_shards_result_;
   net::disk_calls joined_file_;
   net::disk_calls key_file_;
   bool is_changing_key_ = false;

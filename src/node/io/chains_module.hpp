@@ -10,6 +10,7 @@
 #include "artillery/node.hpp"
 #include "net/strand.hpp"
 #include "node/io/strand_handlers.hpp"
+#include "node/node_actions.hpp"
 #include "node/node_facts.hpp"
 #include "node/root_state.hpp"
 #include "replication/interface/io/object_access.hpp"
@@ -33,6 +34,7 @@ public:
     std::function<void(std::error_code)> failed{};
     std::function<root_state()> root{};
     std::function<void()> revive_root{};  ///< see `node_core::revive_root`
+    std::function<void(departure_report)> on_departure{};
   };
 
   chains_module(const chains_module&) = delete;
@@ -44,25 +46,10 @@ public:
 
   virtual void start(node_parts parts) = 0;
   virtual void on_event(const membership::event& what) = 0;
-  /// Gives up this node's places in the chains. After an error, the node goes on as before.
-  virtual void leave(const leave_options& how, std::function<void(std::error_code)> done) = 0;
-  /// Undoes a `leave` that has succeeded, since the node cannot leave its root.
-  virtual void stay() = 0;
-  /// `done` receives why no node should be stopped now; an empty text if any one can.
-  virtual void check_stop(duration timeout, std::function<void(std::error_code, std::string)> done) = 0;
-  /// See `chains::async_drain`.
-  virtual void drain(const node_id& which, const drain_options& how,
-                     std::function<void(std::error_code, std::string)> done) = 0;
-  using recovery_handler = std::function<void(std::error_code, recovery_report)>;
-  /// See `node::async_recover`.
-  virtual void recover(const recover_options& how, recovery_handler done) = 0;
-  using resize_handler = std::function<void(std::error_code, resize_result)>;
-  /// Reports why `resize` would be refused, and changes nothing. The node resizes its root between the two calls.
-  virtual void check_resize(std::size_t copies, const resize_options& how, resize_handler done) = 0;
-  /// Stores the number of copies. It ignores `how.wait`.
-  virtual void resize(std::size_t copies, const resize_options& how, resize_handler done) = 0;
-  /// Reads the table anew. `done` receives the changes that are pending; an empty text if there are none.
-  virtual void check_settled(duration timeout, std::function<void(std::error_code, std::string)> done) = 0;
+  /// See `action::leave_shards`.
+  virtual void leave(std::optional<leave_notice> notice) = 0;
+  /// See `action::call_shards`.
+  virtual void call(const action::call_shards& asked, std::function<void(call_result)> done) = 0;
   /// Fails all calls, and ends the replicas. `done` follows when their directories are free.
   virtual void stop(std::function<void()> done) = 0;
 

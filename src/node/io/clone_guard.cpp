@@ -81,6 +81,10 @@ void clone_guard::store_address(const node_modules& modules, const endpoint& at)
   write(modules, {at});
 }
 
+void clone_guard::store_twin(const node_modules& modules, const endpoint& at) {
+  if (!modules.config.directory.empty() && std::exchange(twin_, at) != at) write(modules, {at});
+}
+
 void clone_guard::write(const node_modules& modules, const stored_address& last) {
   file_.run(modules.directory->address_writer(last), on_strand_([&modules](std::error_code error) {
               if (!error) return;

@@ -28,6 +28,8 @@ public:
   void check(const node_modules& modules, const std::function<void(std::error_code)>& done);
   /// Stores the address at which the node is a member, if it has changed.
   void store_address(const node_modules& modules, const endpoint& at);
+  /// Stores the address of another process with this node's id instead, so that the next start probes that one.
+  void store_twin(const node_modules& modules, const endpoint& at);
   /// Ends the probe. Blocks until the address is stored, or the disk hangs.
   void stop();
 
@@ -38,6 +40,7 @@ private:
   net::disk_calls file_;
   std::shared_ptr<net::driver_base> probe_;
   endpoint stored_;
+  endpoint twin_;
 };
 
 }  // namespace artillery::detail

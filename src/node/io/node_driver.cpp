@@ -24,8 +24,8 @@ namespace {
 constexpr std::string_view binding_remark = "binding the sockets";
 constexpr std::string_view down_remark = "the node is not running";
 constexpr std::string_view invalid_timeout_remark = "invalid timeout: expected a time above 0";
-/// Limits the open resizes, and likewise the waits. Each one sends queries of its own.
-constexpr std::size_t resizes_max = 64;
+/// Limits the open resizes and waits together. Each one has rounds of the survey of its own.
+constexpr std::size_t waits_max = 64;
 
 /// Lets the observers receive the log messages, too.
 node_config observed_by(std::shared_ptr<node_observers> all, node_config config) {
@@ -53,6 +53,10 @@ node_impl::node_impl(const asio::any_io_executor& executor, node_config config,
       runner_{modules_, life_, on_strand_,
               [this](node_reply reply) {
                 core_->on_reply(std::move(reply));
+                update_soon();
+              },
+              [this](call_result result) {
+                core_->on_shards_result(std::move(result));
                 update_soon();
               }},
       first_tags_{modules_.config.tags},
@@ -142,8 +146,7 @@ void node_impl::come_up(std::optional<discovery::event> first_discovery) {
   if (config.keys) watch_keys();
   if (modules_.chains != nullptr) start_chains();
   if (phase_ == phase::stopped) return;
-  resizes_.emplace(*core_, modules_.chains.get(), config.chains.has_root, on_strand_, [this] { update_soon(); });
-  for (const auto& [call, begin] : std::exchange(early_resizes_, {})) begin();
+  for (auto& [call, begin] : waits_) std::exchange(begin, {})(*core_, call);
   divert_membership();
   update();
 }
@@ -161,6 +164,10 @@ void node_impl::start_chains() {
     core_->revive_root();
     update_soon();
   };
+  const auto on_departure = [this](departure_report report) {
+    core_->on_departure(std::move(report));
+    update_soon();
+  };
   modules_.chains->start({.on_strand = &on_strand_,
                           .cluster = &*modules_.cluster,
                           .directory_lock = modules_.directory ? modules_.directory->lock() : nullptr,
@@ -169,7 +176,8 @@ void node_impl::start_chains() {
                           .report = [this](node_event what) { publish(std::move(what)); },
                           .failed = [this](std::error_code why) { stop(why); },
                           .root = [this] { return core_->root(); },
-                          .revive_root = revive_root});
+                          .revive_root = revive_root,
+                          .on_departure = on_departure});
 }
 
 void node_impl::stop(std::error_code why) {
@@ -184,13 +192,7 @@ void node_impl::stop(std::error_code why) {
   if (modules_.log_port != nullptr) replication::embedding::end_log(*modules_.log_port, end);
   if (modules_.cluster) membership::embedding::end_sharing(*modules_.cluster, end);
   events_->queue.close(end);
-  plain_calls_.close(end);
-  force_calls_.close(errc::not_running);
-  text_calls_.close(errc::not_running);
-  recoveries_.close(errc::not_running);
-  if (resizes_) resizes_->end_all(errc::not_running);
-  resize_results_.close(errc::not_running);
-  settled_results_.close(errc::not_running);
+  calls_.end_all(end, errc::not_running);
   stopped_by_ = why;
   if (modules_.chains == nullptr) return life_.stop();
   modules_.chains->stop([this] { life_.stop(); });
@@ -336,16 +338,12 @@ void node_impl::carry_out(node_output output) {
   for (node_action& each : output.actions) runner_.run(std::move(each));
   for (const auto& [level, message] : output.logs) modules_.log(level, message);
   for (node_event& each : output.events) publish(std::move(each));
+  if (output.going) observers_->notify(&node_observer::on_going, *output.going);
   for (call_result& each : output.results) {
-    if (leaves_.erase(each.call) != 0 && each.error && leaves_.empty()) {
-      if (modules_.chains) modules_.chains->stay();
+    if (leaves_.erase(each.call) != 0 && each.error && leaves_.empty())
       observers_->notify(&node_observer::on_leaving, false);
-    }
-    if (resizes_) resizes_->on_result(each);
-    plain_calls_.complete(each.call, each.error);
-    force_calls_.complete(each.call, each.error, std::move(each.forced));
-    text_calls_.complete(each.call, each.error, std::move(each.text));
-    recoveries_.complete(each.call, each.error, std::move(each.recovery));
+    waits_.erase(each.call);
+    calls_.complete(std::move(each));
   }
   if (output.stop) stop(*output.stop);
 }
@@ -383,97 +381,96 @@ void node_impl::set_tags(membership::tag_map tags) {
 
 void node_impl::leave(std::string reason, const leave_options& how, done when_over) {
   const call_id call = next_call_++;
-  on_cancel(when_over.slot(), shared_from_this(), [call](node_impl& self) { self.plain_calls_.cancel(call); });
+  on_cancel(when_over.slot(), shared_from_this(), [call](node_impl& self) { self.cancel_call(call); });
   submit(std::move(when_over), [call, reason = std::move(reason), how](node_impl& self, auto caller) mutable {
     if (!self.is_up()) return caller(errc::not_running);
     if (reason.size() > membership::leave_reason_size_max) return caller(errc::too_large);
-    self.plain_calls_.add(call, std::move(caller));
+    if (!self.calls_.add(call, std::move(caller))) return;
+    self.leaves_.insert(call);
     self.observers_->notify(&node_observer::on_leaving, true);
-    if (self.modules_.chains == nullptr) return self.leave_cluster(call, std::move(reason), how);
-    self.modules_.chains->leave(how, [&self, call, reason, how](std::error_code error) {
-      if (!error) return self.leave_cluster(call, reason, how);
-      self.observers_->notify(&node_observer::on_leaving, false);
-      self.plain_calls_.complete(call, error);
-    });
-  });
-}
-
-void node_impl::leave_cluster(call_id call, std::string reason, const leave_options& how) {
-  leaves_.insert(call);
-  core_->leave(call, std::move(reason), how, clock::now());
-  update_soon();
-}
-
-template <class Signature, class Begin, class... Results>
-void node_impl::submit_call(waiting_list<Signature> node_impl::* open, completion<Signature> when_over, Begin begin,
-                            Results... if_down) {
-  submit(std::move(when_over), [=](node_impl& self, auto caller) mutable {
-    if (!self.is_up()) return caller(errc::not_running, std::move(if_down)...);
-    const call_id call = self.next_call_++;
-    (self.*open).add(call, std::move(caller));
-    begin(self, call);
+    self.core_->leave(call, std::move(reason), how, clock::now());
     self.update_soon();
   });
 }
 
-void node_impl::replace_node(const node_id& gone, const node_id& by, duration timeout, done when_over) {
-  submit_call(&node_impl::plain_calls_, std::move(when_over), [gone, by, timeout](node_impl& self, call_id call) {
-    self.core_->replace({call, gone, by, timeout}, clock::now());
+template <class Completion, class Begin, class... Parts>
+void node_impl::submit_call(Completion when_over, Begin begin, call_result if_down, Parts... parts) {
+  submit(std::move(when_over), [begin, if_down = std::move(if_down), parts...](node_impl& self, auto caller) mutable {
+    if_down.call = self.next_call_++;
+    if (!self.calls_.add(if_down.call, std::move(caller), parts...)) return;
+    if (!self.is_up()) return self.calls_.complete(std::move(if_down));
+    begin(self, if_down.call);
+    self.update_soon();
   });
+}
+
+template <class Completion, class Part>
+void node_impl::submit_wait(Completion when_over, std::function<void(node_core&, call_id)> begin,
+                            call_result if_crowded, Part part) {
+  const call_id call = if_crowded.call = next_call_++;
+  on_cancel(when_over.slot(), shared_from_this(), [call](node_impl& self) { self.cancel_call(call); });
+  submit(std::move(when_over),
+         [call, begin = std::move(begin), if_crowded = std::move(if_crowded), part](node_impl& self, auto caller) {
+           if (!self.calls_.add(call, std::move(caller), part)) return;
+           if (self.phase_ != phase::running)
+             return self.calls_.complete(
+                 {.call = call, .error = errc::not_running, .resized = {0, 0, std::string{down_remark}}});
+           if (self.waits_.size() >= waits_max) return self.calls_.complete(if_crowded);
+           self.waits_.emplace(call, self.core_ ? nullptr : begin);
+           if (self.core_) begin(*self.core_, call);
+           self.update_soon();
+         });
+}
+
+/// Ends the wait of the caller. The core continues a step that it has begun, and any leave.
+void node_impl::cancel_call(call_id call) {
+  waits_.erase(call);
+  if (core_) core_->cancel(call);
+  calls_.complete({call, asio::error::operation_aborted});
+}
+
+void node_impl::replace_node(const node_id& gone, const node_id& by, duration timeout, done when_over) {
+  const auto begin = [gone, by, timeout](node_impl& self, call_id call) {
+    self.core_->replace({call, gone, by, timeout}, clock::now());
+  };
+  submit_call(std::move(when_over), begin, {.error = errc::not_running});
 }
 
 void node_impl::force_chain(const force_options& how, completion<force_signature> when_over) {
   const auto begin = [how, disregards = take_disregard() || how.ignore_other_keys()](node_impl& self, call_id call) {
     self.core_->force({call, how.older_copy(), disregards});
   };
-  submit_call(&node_impl::force_calls_, std::move(when_over), begin, forced_chain{});
+  submit_call(std::move(when_over), begin, {.error = errc::not_running}, &call_result::forced);
 }
 
 void node_impl::drain(const node_id& which, const drain_options& how, completion<drain_signature> when_over) {
   if (how.timeout <= duration{0}) return when_over(errc::invalid_argument, std::string{invalid_timeout_remark});
   const auto begin = [which, how](node_impl& self, call_id call) {
     const node_config& config = self.modules_.config;
-    if (std::string role = replication::embedding::objection_to_voting(config.keys.get(), config.cluster);
-        !role.empty())
-      return static_cast<void>(self.text_calls_.complete(call, errc::not_serving, role + ". Drain at another node"));
-    if (self.modules_.chains == nullptr) return self.core_->drain(call, which, how, clock::now());
-    self.modules_.chains->drain(which, how, [&self, call, which, how](std::error_code error, std::string problem) {
-      if (error || !how.undo) return static_cast<void>(self.text_calls_.complete(call, error, std::move(problem)));
-      self.core_->drain(call, which, how, clock::now());
-      self.update_soon();
-    });
+    const std::string role = replication::embedding::objection_to_voting(config.keys.get(), config.cluster);
+    if (role.empty()) return self.core_->drain(call, which, how, clock::now());
+    self.calls_.complete({.call = call, .error = errc::not_serving, .text = role + ". Drain at another node"});
   };
-  submit_call(&node_impl::text_calls_, std::move(when_over), begin, std::string{down_remark});
+  submit_call(std::move(when_over), begin, {.error = errc::not_running, .text = std::string{down_remark}},
+              &call_result::text);
 }
 
 void node_impl::recover(const recover_options& how, completion<recover_signature> when_over) {
   if (how.timeout <= duration{0})
     return when_over(errc::invalid_argument, {recovery_kind::none, std::string{invalid_timeout_remark}});
-  const auto begin = [how](node_impl& self, call_id call) {
-    const auto complete = [&self, call](std::error_code error, recovery_report report) {
-      self.recoveries_.complete(call, error, std::move(report));
-    };
-    if (self.modules_.chains == nullptr) return self.core_->recover({call, how}, clock::now());
-    // With many chains, a chain whose replicas merely have other keys would look lost.
-    if (!how.ignores_other_keys &&
-        !lives_of(settings_of(self.modules_.config), self.modules_.facts()).key_mismatches().empty())
-      return complete(errc::unknown_key, {recovery_kind::none, explain_failed_recovery(errc::unknown_key)});
-    self.modules_.chains->recover(how, complete);
-  };
-  submit_call(&node_impl::recoveries_, std::move(when_over), begin,
-              recovery_report{recovery_kind::none, std::string{down_remark}});
+  const auto begin = [how](node_impl& self, call_id call) { self.core_->recover({call, how}, clock::now()); };
+  submit_call(std::move(when_over), begin,
+              {.error = errc::not_running, .recovery = {recovery_kind::none, std::string{down_remark}}},
+              &call_result::recovery);
 }
 
 void node_impl::restart_chain(const replication::view_change& what, duration timeout, done when_over) {
   if (timeout <= duration{0}) return when_over(errc::invalid_argument);
   const recover_call asked{next_call_++, {.is_confirmed = true, .ignores_other_keys = true, .timeout = timeout}, what};
-  on_cancel(when_over.slot(), shared_from_this(), [call = asked.call](node_impl& self) {
-    self.plain_calls_.cancel(call);
-    if (self.core_) self.core_->cancel(call);
-  });
+  on_cancel(when_over.slot(), shared_from_this(), [call = asked.call](node_impl& self) { self.cancel_call(call); });
   submit(std::move(when_over), [asked](node_impl& self, auto caller) {
     if (!self.is_up()) return caller(self.phase_ == phase::running ? errc::not_serving : errc::not_running);
-    self.plain_calls_.add(asked.call, std::move(caller));
+    if (!self.calls_.add(asked.call, std::move(caller))) return;
     self.core_->recover(asked, clock::now());
     self.update_soon();
   });
@@ -486,64 +483,28 @@ void node_impl::can_stop(duration timeout, completion<can_stop_signature> when_o
     if (self.phase_ != phase::running) return caller(errc::not_running, {});
     if (!self.core_) return caller({}, std::string{down_remark});
     const call_id call = self.next_call_++;
-    self.text_calls_.add(call, std::move(caller));
-    if (self.modules_.chains == nullptr) return self.check_own_chain(call, timeout);
-    self.modules_.chains->check_stop(timeout, [&self, call, timeout](std::error_code error, std::string remark) {
-      if (!error && remark.empty() && self.modules_.config.chains.has_root) return self.check_own_chain(call, timeout);
-      self.text_calls_.complete(call, error, std::move(remark));
-    });
+    if (!self.calls_.add(call, std::move(caller), &call_result::text)) return;
+    self.core_->check_stop(call, timeout);
+    self.update_soon();
   });
-}
-
-void node_impl::check_own_chain(call_id call, duration timeout) {
-  core_->check_stop(call, timeout);
-  update_soon();
 }
 
 void node_impl::survey(done when_over) {
-  submit_call(&node_impl::plain_calls_, std::move(when_over),
-              [](node_impl& self, call_id call) { self.core_->survey(call); });
+  submit_call(std::move(when_over), [](node_impl& self, call_id call) { self.core_->survey(call); },
+              {.error = errc::not_running});
 }
 
 void node_impl::resize(std::size_t size, resize_options how, completion<resize_signature> when_over) {
-  const call_id call = next_call_++;
-  on_cancel(when_over.slot(), shared_from_this(), [call](node_impl& self) { self.cancel_resize(call); });
-  submit(std::move(when_over), [call, size, how = std::move(how)](node_impl& self, auto caller) {
-    if (self.phase_ != phase::running) return caller(errc::not_running, {0, 0, std::string{down_remark}});
-    if (self.resize_results_.size() >= resizes_max) return caller(errc::busy, {0, 0, "too many resizes are open"});
-    self.resize_results_.add(call, std::move(caller));
-    const auto complete = [&self, call](std::error_code error, resize_result result) {
-      self.resize_results_.complete(call, error, std::move(result));
-    };
-    self.begin_resize(call, [&self, call, size, how, complete] { self.resizes_->resize(call, size, how, complete); });
-  });
+  const auto begin = [size, how = std::move(how)](node_core& core, call_id call) { core.resize({call, size, how}); };
+  submit_wait(std::move(when_over), begin, {.error = errc::busy, .resized = {0, 0, "too many resizes are open"}},
+              &call_result::resized);
 }
 
 void node_impl::wait_settled(duration timeout, completion<settled_signature> when_over) {
   if (timeout <= duration{0}) return when_over(errc::invalid_argument, {});
-  const call_id call = next_call_++;
-  on_cancel(when_over.slot(), shared_from_this(), [call](node_impl& self) { self.cancel_resize(call); });
-  submit(std::move(when_over), [call, timeout](node_impl& self, auto caller) {
-    if (self.phase_ != phase::running) return caller(errc::not_running, {});
-    if (self.settled_results_.size() >= resizes_max) return caller(errc::would_overflow, {});
-    self.settled_results_.add(call, std::move(caller));
-    const auto complete = [&self, call](std::error_code error, resize_result result) {
-      self.settled_results_.complete(call, error, std::move(result.reason));
-    };
-    self.begin_resize(call, [&self, call, timeout, complete] { self.resizes_->wait_settled(call, timeout, complete); });
-  });
-}
-
-void node_impl::begin_resize(call_id call, std::function<void()> begin) {
-  if (resizes_) return begin();
-  early_resizes_.emplace(call, std::move(begin));
-}
-
-void node_impl::cancel_resize(call_id call) {
-  if (resizes_) return resizes_->end(call, asio::error::operation_aborted);
-  early_resizes_.erase(call);
-  resize_results_.cancel(call);
-  settled_results_.cancel(call);
+  const auto begin = [timeout](node_core& core, call_id call) { core.wait_settled(call, timeout); };
+  submit_wait(std::move(when_over), begin, {.error = errc::would_overflow},
+              [](call_result& result) -> std::string& { return result.resized.reason; });
 }
 
 // --- status ---

@@ -18,7 +18,7 @@
 #include "node/io/node_life.hpp"
 #include "node/io/node_modules.hpp"
 #include "node/io/node_observers.hpp"
-#include "node/io/resize_calls.hpp"
+#include "node/io/open_calls.hpp"
 #include "node/io/strand_handlers.hpp"
 
 namespace artillery::detail {
@@ -90,15 +90,16 @@ private:
   /// queued call does not own the node, since the executor may never run again.
   template <class Function, class... Results>
   void submit(completion<void(std::error_code, Results...)> when_over, Function function);
-  /// Adds a call to the list `open`, and then runs `begin` with its id. `if_down`: the results if the node is not up.
-  template <class Signature, class Begin, class... Results>
-  void submit_call(waiting_list<Signature> node_impl::* open, completion<Signature> when_over, Begin begin,
-                   Results... if_down);
-  void leave_cluster(call_id call, std::string reason, const leave_options& how);
-  void check_own_chain(call_id call, duration timeout);
-  /// Runs `begin` when the node is up, which may be at once.
-  void begin_resize(call_id call, std::function<void()> begin);
-  void cancel_resize(call_id call);
+  /// Opens a call, and then runs `begin` with its id. `if_down`: the result if the node is not up. `parts`: see
+  /// `open_calls::add`.
+  template <class Completion, class Begin, class... Parts>
+  void submit_call(Completion when_over, Begin begin, call_result if_down, Parts... parts);
+  /// Likewise for a resize or a wait: it can be cancelled, and begins when the node is up.
+  template <class Completion, class Part>
+  void submit_wait(Completion when_over, std::function<void(node_core&, call_id)> begin, call_result if_crowded,
+                   Part part);
+  void cancel_call(call_id call);
+
   void relay_votes();
   void watch_keys();
   void pull_alarms();
@@ -129,17 +130,11 @@ private:
   const std::shared_ptr<application_events> events_;  ///< the cluster writes to it directly
   done run_done_;
   std::error_code stopped_by_ = asio::error::operation_aborted;
-  // The user's calls that the core completes. They share one range of ids.
   std::atomic<call_id> next_call_{1};
-  waiting_list<done_signature> plain_calls_;
-  std::set<call_id> leaves_;  // that the core works on
-  waiting_list<force_signature> force_calls_;
-  waiting_list<can_stop_signature> text_calls_;  // stop checks and drains
-  waiting_list<recover_signature> recoveries_;
-  waiting_list<resize_signature> resize_results_;
-  waiting_list<settled_signature> settled_results_;
-  std::optional<resize_calls> resizes_;                     // from when the modules are up
-  std::map<call_id, std::function<void()>> early_resizes_;  // until then
+  open_calls calls_;
+  std::set<call_id> leaves_;
+  /// The open resizes and waits, with their beginnings until the node is up.
+  std::map<call_id, std::function<void(node_core&, call_id)>> waits_;
   std::atomic<bool> disregards_keys_{false};
   const std::shared_ptr<key_listener> key_listener_ = std::make_shared<key_listener>();
 

@@ -34,6 +34,8 @@ public:
   void replica_is_up();
   /// The node is a member at this address.
   void note_address(const endpoint& at) { clone_guard_.store_address(*modules_, at); }
+  /// See `action::store_twin`.
+  void note_twin(const endpoint& at) { clone_guard_.store_twin(*modules_, at); }
   /// Runs a client until it is destroyed, or the node stops.
   void run_client(replication::client& client);
   void stop();

@@ -24,6 +24,8 @@ public:
   virtual void on_log(log_level level, std::string_view component, std::string_view message) = 0;
   /// The node has begun to leave, or stays after all.
   virtual void on_leaving(bool is_leaving) = 0;
+  /// The node no longer waits for others. `lack`: what the cluster lacks without it; may be empty.
+  virtual void on_going(const std::string& lack) = 0;
   /// `async_run` completes.
   virtual void on_ended() = 0;
   /// The program destroys the node. Release all shared handles before returning.

@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
+#include <set>
 #include <tuple>
 #include <utility>
 
+#include "base/assert.hpp"
 #include "node/chain_lives.hpp"
 #include "node/mutant.hpp"
 
@@ -15,33 +18,38 @@ namespace {
 /// The reports of other nodes, as they concern one release.
 class release_case {
 public:
-  release_case(const release_request& asked, const replication::view& chain, const peer_reports& reports)
-      : asked_{asked}, chain_{chain}, reports_{reports}, own_{reports.at(asked.node)} {}
+  release_case(const release_request& asked, const replication::view& chain, const survey_result& peers)
+      : asked_{asked}, chain_{chain}, peers_{peers}, own_{peers.answered.at(asked.node)} {}
 
   [[nodiscard]] release_verdict judge() const {
     release_verdict verdict;
-    verdict.lacks = count_copies(verdict.holders);
-    if (!lists_node(chain_.replicas, asked_.node) && !own_.holds_log) verdict.lacks = shortfall::none;
-    if (!verdict.is_safe()) verdict.successors = successors(verdict.lacks, verdict.holders);
+    const shortfall of_copies = count_copies(verdict.holders);
+    verdict.is_last_copy = verdict.holders.empty() && (is_replica() || own_.holds_log);
+    verdict.is_vote_needed = is_vote_needed();
+    if (of_copies != shortfall::none && (awaits_copies() || own_.holds_log)) {
+      verdict.lacks = of_copies;
+      verdict.successors = successors(verdict, verdict.holders);
+    }
     // A copy that no node can take is no reason to give up the majority, too.
-    const std::size_t missing = verdict.is_worth_waiting() ? 0 : missing_votes();
-    if (missing == 0) return verdict;
-    std::vector<node_id> voters = successors(shortfall::vote, asked_.voters);
-    if (voters.size() < missing || 2 * asked_.voters.size() <= chain_.voters.size()) voters.clear();
-    if (verdict.is_safe() || !voters.empty())
-      verdict = {shortfall::vote, std::move(verdict.holders), std::move(voters)};
-    return verdict;
+    if (verdict.is_worth_waiting() || !verdict.is_vote_needed) return verdict;
+    release_verdict on_vote = verdict;
+    on_vote.lacks = shortfall::vote;
+    on_vote.successors = successors(on_vote, working_voters());
+    return verdict.is_safe() || on_vote.is_worth_waiting() ? on_vote : verdict;
   }
 
 private:
-  /// Returns null unless another node stays, and uses the same chain.
-  [[nodiscard]] const peer_report* staying(const node_id& who) const {
-    const auto found = reports_.find(who);
-    if (found == reports_.end() || who == asked_.node) return nullptr;
+  [[nodiscard]] bool is_replica() const noexcept { return lists_node(chain_.replicas, asked_.node); }
+
+  /// Returns null unless another node stays by this report, and uses the same chain.
+  [[nodiscard]] const peer_report* staying(const node_id& who, const peer_reports& reports) const {
+    const auto found = reports.find(who);
+    if (found == reports.end() || who == asked_.node) return nullptr;
     if (found->second.is_leaving && !mutant(node_mutation::relies_on_leaving_node)) return nullptr;
     const peer_report& other = found->second;
     return other.is_older() || own_.is_older() || other.known.genesis == own_.known.genesis ? &other : nullptr;
   }
+  [[nodiscard]] const peer_report* staying(const node_id& who) const { return staying(who, peers_.answered); }
 
   /// A program may end the logs of all its nodes before these leave.
   [[nodiscard]] bool has_log_too(const peer_report& other) const noexcept {
@@ -68,48 +76,62 @@ private:
     return sound < asked_.copies_min ? shortfall::health : shortfall::none;
   }
 
-  /// Returns how many more voters a majority needs without the node.
-  [[nodiscard]] std::size_t missing_votes() const {
-    if (std::ranges::count(asked_.voters, asked_.node) == 0 || mutant(node_mutation::leaves_with_majority)) return 0;
-    const auto remaining =
-        std::ranges::count_if(asked_.voters, [&](const auto& who) { return staying(who) != nullptr; });
-    const std::size_t majority = chain_.voters.size() / 2 + 1;
-    return majority - std::min(majority, static_cast<std::size_t>(remaining));
+  [[nodiscard]] std::vector<node_id> working_voters() const {
+    std::vector<node_id> all = asked_.voters;
+    std::erase_if(all, [&](const node_id& who) { return staying(who) == nullptr; });
+    return all;
   }
 
-  [[nodiscard]] bool could_help(const node_id& who, shortfall lacks) const {
+  [[nodiscard]] bool is_vote_needed() const {
+    if (std::ranges::count(asked_.voters, asked_.node) == 0 || mutant(node_mutation::leaves_with_majority))
+      return false;
+    return 2 * working_voters().size() <= chain_.voters.size();
+  }
+
+  /// No copy is admitted without a majority, so a needed voter waits for the copies of others, too.
+  [[nodiscard]] bool awaits_copies() const {
+    return is_replica() || ((is_vote_needed() || asked_.is_table_voter) && !mutant(node_mutation::bare_voter_goes));
+  }
+
+  [[nodiscard]] bool offers(const node_id& who, const release_verdict& verdict) const {
     const bool is_listed = lists_node(chain_.replicas, who) || lists_node(chain_.learners, who);
     // A node outside the chain has only a log to pass on, and only to the replicas.
-    if (lacks != shortfall::vote && !is_listed && !lists_node(chain_.replicas, asked_.node)) return false;
-    const peer_report* const other = staying(who);
-    if (other == nullptr || other->is_older()) return std::ranges::count(asked_.newcomers, who) != 0;
-    if (!other->can_host || (!other->is_sound && !(is_listed && lacks == shortfall::log))) return false;
-    if (lacks == shortfall::vote) return other->keeps_vote || !own_.keeps_vote;
-    return other->is_durable || lacks != shortfall::disk;
+    if (verdict.lacks != shortfall::vote && !is_listed && !awaits_copies()) return false;
+    const peer_reports& reports = peers_.answered.contains(who) ? peers_.answered : peers_.earlier;
+    const bool leaves = reports.contains(who) && reports.at(who).is_leaving;
+    const peer_report* const other = staying(who, reports);
+    // Some replicas never run a log. So a further copy of it is worth a wait only where one is on its way.
+    if (verdict.lacks == shortfall::log && !verdict.holders.empty())
+      return is_listed && other != nullptr && !other->is_older() && other->log == log_copy::incomplete;
+    if (other == nullptr || other->is_older()) return !leaves && std::ranges::count(asked_.newcomers, who) != 0;
+    if (!other->can_host) return false;
+    if (verdict.lacks == shortfall::vote) return other->keeps_vote || !own_.keeps_vote;
+    // A full disk may get room. That is worth a wait only if the loss would be final.
+    return (other->is_sound || verdict.holders.empty()) && (other->is_durable || verdict.lacks != shortfall::disk);
   }
 
-  [[nodiscard]] std::vector<node_id> successors(shortfall lacks, const std::vector<node_id>& counted) const {
-    std::vector<node_id> all = asked_.newcomers;
-    for (const auto& [who, report] : reports_) {
-      if (std::ranges::count(all, who) == 0) all.push_back(who);
+  [[nodiscard]] std::vector<node_id> successors(const release_verdict& verdict,
+                                                const std::vector<node_id>& counted) const {
+    std::set<node_id> known{asked_.newcomers.begin(), asked_.newcomers.end()};
+    for (const peer_reports* reports : {&peers_.answered, &peers_.earlier}) {
+      for (const auto& each : *reports) known.insert(each.first);
     }
-    std::erase_if(all, [&](const node_id& who) {
-      const bool leaves = reports_.contains(who) && reports_.at(who).is_leaving;
-      const bool is_barred = std::ranges::count(chain_.kept_out, who) != 0;
-      return who == asked_.node || leaves || is_barred || std::ranges::count(counted, who) != 0 ||
-             !could_help(who, lacks);
+    std::vector<node_id> all;
+    std::ranges::copy_if(known, std::back_inserter(all), [&](const node_id& who) {
+      const bool is_barred = std::ranges::count(chain_.kept_out, who) + std::ranges::count(asked_.drained, who) != 0;
+      return who != asked_.node && !is_barred && std::ranges::count(counted, who) == 0 && offers(who, verdict);
     });
     // Otherwise a node without a disk could take the place, and one with a disk would be needed beside it for good.
-    const auto has_disk = [&](const node_id& who) { return reports_.contains(who) && reports_.at(who).is_durable; };
-    if (lacks == shortfall::copy && own_.is_durable && std::ranges::none_of(counted, has_disk) &&
+    const auto has_disk = [&](const node_id& who) { return staying(who) != nullptr && staying(who)->is_durable; };
+    if (verdict.lacks == shortfall::copy && own_.is_durable && std::ranges::none_of(counted, has_disk) &&
         std::ranges::any_of(all, has_disk))
-      std::erase_if(all, std::not_fn(has_disk));
+      std::erase_if(all, [&](const node_id& who) { return peers_.answered.contains(who) && !has_disk(who); });
     return all;
   }
 
   const release_request& asked_;
   const replication::view& chain_;
-  const peer_reports& reports_;
+  const survey_result& peers_;
   const peer_report& own_;
 };
 
@@ -128,8 +150,13 @@ bool is_complete(const peer_report& replica, const replication::view& chain, boo
   return replica.epoch == chain.epoch && !replica.is_blocked && has_log;
 }
 
-release_verdict may_release(const release_request& asked, const replication::view& chain, const peer_reports& reports) {
-  return release_case{asked, chain, reports}.judge();
+std::size_t copies_floor(std::size_t size, std::size_t replicas_min) noexcept {
+  return std::max<std::size_t>(replicas_min, size >= 3 && !mutant(node_mutation::keeps_one_copy) ? 2 : 1);
+}
+
+release_verdict may_release(const release_request& asked, const replication::view& chain, const survey_result& peers) {
+  ARTILLERY_INVARIANT(peers.answered.contains(asked.node));
+  return release_case{asked, chain, peers}.judge();
 }
 
 bool may_delete(const replication::view& chain, const peer_reports& reports) {
@@ -144,6 +171,11 @@ bool may_delete(const replication::view& chain, const peer_reports& reports) {
 
 bool is_fuller(const replication::version& one, const replication::version& other) noexcept {
   return std::tie(one.epoch, one.seq) > std::tie(other.epoch, other.seq);
+}
+
+bool has_more_committed(const peer_report& other, const peer_report& own) noexcept {
+  const bool is_same_chain = other.known.genesis != 0 && other.known.genesis == own.known.genesis;
+  return is_same_chain && other.last.epoch >= own.last.epoch && other.commit > own.last.seq;
 }
 
 node_id best_copy(const node_id& own, const peer_reports& reports) {

@@ -17,6 +17,9 @@ namespace artillery::detail {
 /// `needs_log`.
 [[nodiscard]] bool is_complete(const peer_report& replica, const replication::view& chain, bool needs_log) noexcept;
 
+/// Returns how many copies that stay a leave must not go below. One copy of three would not survive the next fault.
+[[nodiscard]] std::size_t copies_floor(std::size_t size, std::size_t replicas_min) noexcept;
+
 /// The question whether a chain can do without a node.
 struct release_request {
   node_id node;
@@ -25,6 +28,9 @@ struct release_request {
   std::vector<node_id> voters{};
   /// Nodes that may take a replica although their reports, if any, do not show that.
   std::vector<node_id> newcomers{};
+  std::vector<node_id> drained{};  ///< these take nothing, like those that the view keeps out
+  /// Whether the chain can admit no copy without the node, although its view does not show that.
+  bool is_table_voter = false;
 };
 
 /// What a chain would lack without a node.
@@ -40,17 +46,23 @@ enum class shortfall : std::uint8_t {
 struct release_verdict {
   shortfall lacks = shortfall::none;
   std::vector<node_id> holders{};     ///< other replicas that stay, and have all that the node has stored
-  std::vector<node_id> successors{};  ///< nodes that could make up for the shortfall
+  std::vector<node_id> successors{};  ///< nodes that *offer* to make up for the shortfall
+  bool is_last_copy = false;          ///< the node has data, and there are no `holders`
+  bool is_vote_needed = false;        ///< the voters that stay are no majority
 
   [[nodiscard]] bool is_safe() const noexcept { return lacks == shortfall::none; }
   /// If it is neither safe nor worth waiting, no running node can take the place.
   [[nodiscard]] bool is_worth_waiting() const noexcept { return !is_safe() && !successors.empty(); }
 };
 
-/// Judges a leave, a drain, a move or a shrink. Nodes that leave count neither as copies, voters nor successors, so two
-/// of them never rely on each other, and never wait for each other. `reports` must include that of the node.
+/// Judges a leave, a drain, a move or a shrink. The node must have answered.
+///
+/// - Only fresh answers count as copies and votes.
+/// - A node offers by answering that it stays and can host. The offer stands while the node is silent.
+/// - Nodes that leave count neither as copies, voters nor successors. So two of them never rely on each other, and
+///   never wait for each other.
 [[nodiscard]] release_verdict may_release(const release_request& asked, const replication::view& chain,
-                                          const peer_reports& reports);
+                                          const survey_result& peers);
 
 /// Whether a node may delete a copy that this view has dropped: all its replicas serve, and one is complete. It does
 /// not wait for the others, since the node may need the space.
@@ -58,6 +70,9 @@ struct release_verdict {
 
 /// The epoch counts first: a head that was dropped may have many records that were never committed.
 [[nodiscard]] bool is_fuller(const replication::version& one, const replication::version& other) noexcept;
+/// Whether the other node proves that `own` lacks a committed record of their common history. A copy that ends in an
+/// earlier epoch proves nothing: a recovery may have left it behind.
+[[nodiscard]] bool has_more_committed(const peer_report& other, const peer_report& own) noexcept;
 /// Returns the node with the best copy from which to continue a lost chain. A complete log counts first, so two nodes
 /// never refer to each other. Then `own` wins, unless another node has a committed record that it lacks.
 [[nodiscard]] node_id best_copy(const node_id& own, const peer_reports& reports);

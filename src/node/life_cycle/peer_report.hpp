@@ -41,6 +41,9 @@ struct peer_report {
   std::vector<std::string> missing{};
   std::string pending{};  ///< see `node_status::pending_changes`
 
+  /// At a replica: the nodes without a replica that vote, or that it is about to make a voter.
+  std::vector<node_id> named_voters{};
+
   // --- the node ---
   std::size_t replicas_min = 1;
   bool can_host = false;  ///< it can have a replica, and does not leave
@@ -50,6 +53,8 @@ struct peer_report {
   bool is_sound = false;    ///< it is not blocked, and can write its vote
   bool is_durable = false;  ///< its replica writes to a disk
   bool keeps_vote = false;  ///< it has a directory
+  /// Where it could vote; 0: nowhere. Not set up to release 0.5, where votes go only to replicas.
+  std::optional<std::uint16_t> voter_port{};
 
   // --- its copy ---
   std::uint64_t epoch = 0;      ///< in which it is a replica; otherwise 0
@@ -67,6 +72,14 @@ struct peer_report {
 };
 
 using peer_reports = std::map<node_id, peer_report>;
+
+/// What a survey shows. A node that was asked has *answered*, is *silent*, or is *gone* and appears nowhere.
+struct survey_result {
+  peer_reports answered;  ///< includes the node that has asked
+  /// Silence proves neither that a node has a copy or a vote, nor that it lacks one.
+  std::vector<node_id> silent{};
+  peer_reports earlier{};  ///< the last answers of silent nodes: see `call_survey`
+};
 
 [[nodiscard]] bytes encode_peer_report(const peer_report& report);
 /// Also reads the answers of older releases to the same question. Returns no value for a malformed one.

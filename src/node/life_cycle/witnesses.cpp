@@ -6,14 +6,14 @@
 
 #include "base/codec/cursor.hpp"
 #include "node/chain_role.hpp"
-#include "node/knobs.hpp"
 #include "node/mutant.hpp"
 
 namespace artillery::detail {
 
 namespace {
 
-/// Begins a question and its answer. Older releases answer otherwise.
+/// Begins a question and its answer. Older releases answer otherwise. Membership repeats neither: see its
+/// `reserved_queries.hpp`.
 constexpr std::string_view witness_mark = "witness";
 // A question must fit into a datagram.
 constexpr std::size_t accused_max = 8;
@@ -22,17 +22,12 @@ constexpr std::size_t witnesses_max = 3;
 /// A round takes at most twice the time of a probe, which is a sixteenth of the chain's lease within these bounds.
 constexpr duration probe_time_min = std::chrono::milliseconds{125};
 constexpr duration probe_time_max = std::chrono::seconds{2};
-/// A round is short if all nodes answer. A round that times out counts as this many short ones.
-constexpr int short_rounds = 4;
-/// A host that loses a tenth of its packets hardly ever has this many equal short rounds.
-constexpr int steady_rounds_min = 16 * short_rounds;
+/// Rounds overlap, so that a silent node does not slow them down.
+constexpr int rounds_per_probe_time = 2;
+/// A host that loses a tenth of its packets hardly ever has this many equal rounds.
+constexpr int steady_rounds_min = 64;
 /// If nobody has answered at all, the authority decides whether the accuser is cut off.
-constexpr int silent_rounds_min = 8 * short_rounds;
-/// Membership repeats a lost datagram, so most losses only delay a round. A busy host does that too, but less often.
-constexpr duration round_late_after = std::chrono::milliseconds{75};
-constexpr int late_round_penalty = 16;
-/// A stream that only loses packets has recovered by then. Jitter must not keep a chain stopped for good.
-constexpr int late_rounds_max = 64;
+constexpr int silent_rounds_min = 32;
 
 /// In a question: the accused and their chains. In an answer: those that answer, and the chains that the sender serves.
 struct witness_message {
@@ -89,12 +84,22 @@ bool witnesses::is_question(const membership::query& asked) noexcept {
   return asked.payload.text().starts_with(witness_mark);
 }
 
+/// Membership limits the open questions.
 void witnesses::on_question(const membership::query& asked) {
-  if (!knobs::testimonies_max.is_reached_by(testimonies_.size())) testimonies_.push_back({asked});
+  testimonies_.push_back({asked});
 }
 
-void witnesses::on_answers(std::uint64_t number, const std::vector<std::pair<node_id, std::string>>& answers) {
-  if (number == round_) round_answers_.emplace(answers.begin(), answers.end());
+/// A query that could not be sent shows nothing about its receivers.
+void witnesses::on_answers(std::uint64_t number, std::error_code error,
+                           const std::vector<std::pair<node_id, std::string>>& answers) {
+  std::erase_if(probes_, [number](const auto& each) { return each.second == number; });
+  if (error) {
+    rounds_.erase(number);
+    for (auto& each : accusations_) each.second.rounds.erase(number);
+    std::erase_if(testimonies_, [number](const testimony& each) { return each.probe == number; });
+    return;
+  }
+  if (rounds_.contains(number)) rounds_[number].emplace(answers.begin(), answers.end());
   for (testimony& each : testimonies_) {
     if (each.probe == number) each.answers.emplace(answers.begin(), answers.end());
   }
@@ -105,12 +110,12 @@ void witnesses::update(witness_step& step) {
     if (!testify(each, step)) testimonies_.push_back(std::move(each));
   }
   note_accusations(step);
-  if (const auto answers = std::exchange(round_answers_, std::nullopt)) {
-    round_ = 0;
-    judge(*answers, step);
+  for (const auto& [number, answers] : rounds_) {
+    if (answers) judge(number, *answers, step);
   }
-  if (accusations_.empty() || round_ != 0) return;
-  if (step.now >= asks_at_) return ask(step);
+  std::erase_if(rounds_, [](const auto& each) { return each.second.has_value(); });
+  if (accusations_.empty()) return;
+  if (step.now >= asks_at_) ask(step);
   step.wakes_at = asks_at_;
 }
 
@@ -118,15 +123,19 @@ bool witnesses::testify(testimony& one, witness_step& step) {
   auto message = decode_witness_message(one.asked.payload.text());
   if (!message) return true;
   std::erase(message->nodes, step.self);
-  if (!message->nodes.empty() && one.probe == 0) {
-    one.probe = ++last_query_;
-    step.queries.push_back({one.probe, message->nodes, {}, message->probe_time});
-  }
+  if (!message->nodes.empty() && one.probe == 0) one.probe = probe(message->nodes, message->probe_time, step);
   if (!message->nodes.empty() && !one.answers) return false;
   std::erase_if(message->nodes, [&](const node_id& who) { return !one.answers.value_or(answer_map{}).contains(who); });
   std::erase_if(message->chains, [&](std::uint64_t chain) { return !serves_chain(step, chain); });
   step.answers.emplace_back(std::move(one.asked), encode_witness_message(*message));
   return true;
+}
+
+/// Questions about the same nodes share a probe, so that many accusers do not use up this node's queries.
+std::uint64_t witnesses::probe(const std::vector<node_id>& accused, duration time, witness_step& step) {
+  const auto [open, is_new] = probes_.try_emplace(accused, last_query_ + 1);
+  if (is_new) step.queries.push_back({++last_query_, accused, {}, time});
+  return open->second;
 }
 
 void witnesses::note_accusations(witness_step& step) {
@@ -144,20 +153,12 @@ void witnesses::note_accusations(witness_step& step) {
   }
 }
 
-void witnesses::judge(const answer_map& answers, witness_step& step) {
+void witnesses::judge(std::uint64_t round, const answer_map& answers, witness_step& step) {
   std::set<node_id> answered;
   for (const auto& each : answers) answered.insert(each.first);
-  const duration took = step.now - asked_at_;
-  const bool has_timed_out = answers.size() < asked_nodes_;
-  if (!has_timed_out) asks_at_ = asked_at_ + (asks_at_ - asked_at_) / short_rounds;
   for (auto& [about, one] : accusations_) {
-    if (!std::exchange(one.is_asked, false)) continue;
-    if (std::exchange(one.answered, answered) != answered) one.steady_rounds = 0;
-    const bool is_late =
-        took - std::exchange(one.took, took) > round_late_after && ++one.late_rounds <= late_rounds_max;
-    one.steady_rounds = std::max(0, one.steady_rounds + (has_timed_out ? short_rounds
-                                                         : is_late     ? -late_round_penalty
-                                                                       : 1));
+    if (one.rounds.erase(round) == 0) continue;
+    one.steady_rounds = std::exchange(one.answered, answered) == answered ? one.steady_rounds + 1 : 1;
     one.has_answer = one.has_answer || !answered.empty();
     const bool is_steady = one.steady_rounds >= (one.has_answer ? steady_rounds_min : silent_rounds_min);
     if (is_steady || shows_failure(about.first, about.second, answers)) step.confirmed.push_back(about);
@@ -165,13 +166,14 @@ void witnesses::judge(const answer_map& answers, witness_step& step) {
 }
 
 void witnesses::ask(witness_step& step) {
+  const std::uint64_t round = ++last_query_;
   witness_message question{.probe_time = probe_time_min};
   const auto add = [](auto& list, const auto& one) {
     if (std::ranges::count(list, one) == 0) list.push_back(one);
   };
   for (auto& [about, one] : accusations_) {
     if (question.nodes.size() == accused_max || question.chains.size() == witness_chains_max) break;
-    one.is_asked = true;
+    one.rounds.insert(round);
     add(question.chains, about.first);
     add(question.nodes, about.second);
   }
@@ -181,11 +183,9 @@ void witnesses::ask(witness_step& step) {
   for (const node_id& each : step.candidates) {
     if (asked.size() < question.nodes.size() + witnesses_max) add(asked, each);
   }
-  round_ = ++last_query_;
-  asked_at_ = step.now;
-  asked_nodes_ = asked.size();
-  asks_at_ = step.now + 2 * question.probe_time;
-  step.queries.push_back({round_, std::move(asked), encode_witness_message(question), 2 * question.probe_time});
+  rounds_.emplace(round, std::nullopt);
+  asks_at_ = step.now + question.probe_time / rounds_per_probe_time;
+  step.queries.push_back({round, std::move(asked), encode_witness_message(question), 2 * question.probe_time});
 }
 
 }  // namespace artillery::detail

@@ -41,17 +41,20 @@ struct witness_step {
 ///
 /// - the accused answers that it does not serve the chain, or
 /// - neither the accuser nor any witness gets an answer from it, or
-/// - the same nodes have answered every round promptly for seconds. The accuser then loses no packets, and the fault
-///   lies between the two replicas.
+/// - the same nodes have answered every round for seconds. Questions and answers are sent only once, so the accuser
+///   then loses no packets, and the fault lies between the two replicas.
 ///
 /// The rule is suspended if there is no third node, or if only older releases answer.
 class witnesses {
 public:
   [[nodiscard]] static bool is_question(const membership::query& asked) noexcept;
   void on_question(const membership::query& asked);
-  void on_answers(std::uint64_t number, const std::vector<std::pair<node_id, std::string>>& answers);
+  void on_answers(std::uint64_t number, std::error_code error,
+                  const std::vector<std::pair<node_id, std::string>>& answers);
   /// Whether `update` has nothing to do unless a replica accuses another one.
-  [[nodiscard]] bool is_idle() const noexcept { return testimonies_.empty() && accusations_.empty(); }
+  [[nodiscard]] bool is_idle() const noexcept {
+    return testimonies_.empty() && accusations_.empty() && rounds_.empty();
+  }
   void update(witness_step& step);
 
 private:
@@ -63,28 +66,25 @@ private:
     std::optional<answer_map> answers{};
   };
   struct accusation {
-    bool is_asked = false;            ///< the open round covers it
-    bool has_answer = false;          ///< in any round
-    std::set<node_id> answered{};     ///< the last round
-    duration took = duration::max();  ///< duration of the last round
-    int steady_rounds = 0;            ///< short ones in a row with the same nodes in `answered`, less the penalties
-    int late_rounds = 0;
+    std::set<std::uint64_t> rounds{};  ///< the open ones that cover it
+    bool has_answer = false;           ///< in any round
+    std::set<node_id> answered{};      ///< the last round
+    int steady_rounds = 0;             ///< in a row, with the same nodes in `answered`
   };
   using accusation_map = std::map<std::pair<std::uint64_t, node_id>, accusation>;
 
   /// Returns true once the question is answered.
   [[nodiscard]] bool testify(testimony& one, witness_step& step);
+  [[nodiscard]] std::uint64_t probe(const std::vector<node_id>& accused, duration time, witness_step& step);
   void note_accusations(witness_step& step);
-  void judge(const answer_map& answers, witness_step& step);
+  void judge(std::uint64_t round, const answer_map& answers, witness_step& step);
   void ask(witness_step& step);
 
   std::vector<testimony> testimonies_;
   accusation_map accusations_;  ///< by chain and node
   std::uint64_t last_query_ = 0;
-  std::uint64_t round_ = 0;  ///< number of the accuser's open query; 0: none
-  std::optional<answer_map> round_answers_;
-  std::size_t asked_nodes_ = 0;
-  time_point asked_at_{};
+  std::map<std::vector<node_id>, std::uint64_t> probes_;       ///< the open ones, by their receivers
+  std::map<std::uint64_t, std::optional<answer_map>> rounds_;  ///< of the accuser; with answers once they have ended
   time_point asks_at_ = time_point::min();
 };
 

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/deadline.hpp"
-#include "node/knobs.hpp"
 #include "node/life_cycle/copy_policy.hpp"
 #include "node/procedures/tail_request.hpp"
 
@@ -19,12 +18,6 @@ constexpr duration drain_request_interval = std::chrono::milliseconds{250};
 
 void drain_procedure::begin(call_id call, const node_id& which, const drain_options& how, time_point now) {
   drains_.push_back({call, which, how.undo, now, deadline_after(now, how.timeout).value_or(time_point::max())});
-}
-
-void drain_procedure::on_reply(const node_reply& reply) {
-  for (drain& each : drains_) {
-    if (each.call == reply.of.number) each.survey.on_reply(reply);
-  }
 }
 
 void drain_procedure::update(node_step& step, bool is_serving) {
@@ -62,42 +55,38 @@ std::optional<call_result> drain_procedure::advance(drain& one, node_step& step)
   if (!is_drained && !may_host && std::ranges::count(nodes_in_view(chain), one.node) == 0)
     return call_result{.error = errc::unknown_member,
                        .text = step.lives.name_of(one.node) + " has no part in the chain"};
-  if (auto fresh = one.survey.poll(step.lives.others(), {ticket::owner::drain, one.call}, step))
-    one.reports = std::move(fresh);
-  if (!one.reports) return std::nullopt;
+  const auto peers = one.survey.update(step.lives.others(), step);
+  if (!peers) return std::nullopt;
   // An older tail ignores requests to readmit a node, and those of clients. In a drain, any node may become the tail.
-  const auto older = std::ranges::find_if(*one.reports, [&](const auto& each) {
+  const auto older = std::ranges::find_if(peers->answered, [&](const auto& each) {
     if (each.second.runs == peer_report::release::current) return false;
     if (one.undoes) return !step.is_chain_replica() && each.first == chain.replicas.back().id.node;
     return !step.settings.has_replica();
   });
-  if (older != one.reports->end())
+  if (older != peers->answered.end())
     return call_result{.error = errc::unsupported_version,
                        .text = step.lives.name_of(older->first) + " runs an older release: finish the upgrade, or " +
                                (one.undoes ? "admit the node with `artillery chain add NODE` at that one"
                                            : "repeat the call at an upgraded replica or spare")};
-  if (!one.undoes) return release(one, *one.reports, step);
+  if (!one.undoes) return release(one, *peers, step);
   request(one, replication::view_change::readmit(one.node), step);
   return std::nullopt;
 }
 
-std::optional<call_result> drain_procedure::release(drain& one, const peer_reports& reports, node_step& step) {
+std::optional<call_result> drain_procedure::release(drain& one, const survey_result& peers, node_step& step) {
   const replication::view& chain = step.newest_view();
-  if (step.lives.is_present(one.node) && !reports.contains(one.node)) return std::nullopt;
-  release_request asked{one.node, lists_node(chain.replicas, one.node) ? step.size() : 1};
-  const time_point newcomers_until = one.since + knobs::drain_newcomers_wait.value();
-  for (const node_id& who : step.lives.others()) {
-    const auto found = reports.find(who);
-    const bool is_new = found == reports.end() || (found->second.can_host && found->second.known.genesis == 0);
-    if (is_new && !knobs::drain_newcomers_wait.reached_if(step.now >= newcomers_until)) asked.newcomers.push_back(who);
-  }
-  // An absent node holds nothing that another one could fetch.
-  const release_verdict verdict = reports.contains(one.node) ? may_release(asked, chain, reports) : release_verdict{};
+  if (std::ranges::count(peers.silent, one.node) != 0) return std::nullopt;
+  const release_request asked{.node = one.node,
+                              .copies_min = lists_node(chain.replicas, one.node) ? step.size() : 1,
+                              .newcomers = newcomers_of(peers, one.since, step)};
+  // A node that is gone holds nothing that another one could fetch.
+  const release_verdict verdict =
+      peers.answered.contains(one.node) ? may_release(asked, chain, peers) : release_verdict{};
   if (verdict.is_safe()) {
     // Only from the view that was judged, since another drain may rely on this node.
     request(one, {replication::view_change::kind::remove, one.node, chain.epoch}, step);
   } else if (verdict.is_worth_waiting()) {
-    admit_successor(verdict.successors, one.requests_at, step);
+    admit_successor(verdict.successors, peers, one.requests_at, step);
   } else {
     return call_result{.error = errc::last_copy,
                        .text = "too few nodes: the chain needs " + std::to_string(step.size()) +

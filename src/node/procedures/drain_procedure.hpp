@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "node/node_step.hpp"
-#include "node/procedures/peer_survey.hpp"
+#include "node/survey/survey_rounds.hpp"
 
 namespace artillery::detail {
 
@@ -15,7 +15,6 @@ namespace artillery::detail {
 class drain_procedure {
 public:
   void begin(call_id call, const node_id& which, const drain_options& how, time_point now);
-  void on_reply(const node_reply& reply);
   void update(node_step& step, bool is_serving);
 
 private:
@@ -26,13 +25,12 @@ private:
     time_point since;
     time_point until;
     time_point requests_at{};
-    peer_survey survey{};
-    std::optional<peer_reports> reports{};
+    call_survey survey{};
   };
 
   /// Returns the result once there is one.
   [[nodiscard]] static std::optional<call_result> advance(drain& one, node_step& step);
-  [[nodiscard]] static std::optional<call_result> release(drain& one, const peer_reports& reports, node_step& step);
+  [[nodiscard]] static std::optional<call_result> release(drain& one, const survey_result& peers, node_step& step);
   static void request(drain& one, const replication::view_change& what, node_step& step);
 
   std::vector<drain> drains_;

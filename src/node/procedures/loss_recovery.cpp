@@ -47,7 +47,6 @@ bool confirms_loss(const node_reply& reply) {
 }  // namespace
 
 void loss_recovery::on_reply(node_reply reply) {
-  if (reply.of.asks != ticket::question::none) return survey_.on_reply(reply);
   if (inquiry_) inquiry_->reply = std::move(reply);
 }
 
@@ -122,14 +121,15 @@ void loss_recovery::note_possible_holders(const node_step& step) {
 
 void loss_recovery::count_copies(node_step& step) {
   note_possible_holders(step);
-  const auto reports = survey_.poll({holders_.begin(), holders_.end()}, of_recovery, step);
-  loss_.counts_copies = !reports;
-  if (!reports) return;
+  const auto peers = survey_.poll({holders_.begin(), holders_.end()}, step);
+  loss_.counts_copies = !peers;
+  if (!peers) return;
+  const peer_reports& reports = peers->answered;
   const replication::view& chain = step.newest_view();
   loss_.asks_at = step.now + loss_retry;
   step.wake_at(loss_.asks_at);
   std::erase_if(holders_,
-                [&](const node_id& who) { return reports->contains(who) && has_no_copy(reports->at(who), chain); });
+                [&](const node_id& who) { return reports.contains(who) && has_no_copy(reports.at(who), chain); });
   // One node is enough, and all of them know this one.
   if (holders_.empty() && chain.replicas.front().id.node == step.settings.id)
     step.act(action::change_view{replication::view_change::restart(chain.epoch), return_max});
@@ -140,7 +140,7 @@ void loss_recovery::count_copies(node_step& step) {
   std::vector<node_id> with_copy;
   std::vector<node_id> silent;
   for (const node_id& who : holders_)
-    (reports->contains(who) && reports->at(who).last.seq != 0 ? with_copy : silent).push_back(who);
+    (reports.contains(who) && reports.at(who).last.seq != 0 ? with_copy : silent).push_back(who);
   loss_.copies = describe_copies(with_copy, silent, step.lives);
   if (!loss_.conflict) loss_.conflict.emplace();
 }

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "node/node_step.hpp"
-#include "node/procedures/peer_survey.hpp"
+#include "node/survey/survey_rounds.hpp"
 
 namespace artillery::detail {
 
@@ -50,7 +50,7 @@ private:
 
   suspected_loss loss_;
   std::optional<inquiry> inquiry_;
-  peer_survey survey_{{.timeout = std::chrono::seconds{2}, .copy_question = peer_survey::absence_question}};
+  survey_rounds survey_{survey_rounds::default_interval, survey_depth::with_copies};
   std::set<node_id> holders_;  ///< the nodes that may hold objects of the view of `holders_epoch_`
   std::uint64_t holders_epoch_ = 0;
   std::uint64_t restarted_from_ = 0;  ///< epoch of the last view from which the chain was to begin again

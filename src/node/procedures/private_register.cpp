@@ -73,7 +73,6 @@ bool private_register::update(node_step& step, bool has_other_chain) {
 }
 
 void private_register::on_reply(const node_reply& reply) {
-  if (reply.of.to == ticket::owner::private_check) return survey_.on_reply(reply);
   reply_ = reply.problem;
 }
 
@@ -93,11 +92,11 @@ bool private_register::check_shared_chains(node_step& step) {
   if (members.empty())
     return has_data || !step.facts.has_seeds || !step.lives.others().empty() ||
            step.has_reached(started_at_ + step.settings.settle);
-  const auto reports = survey_.poll(members, {ticket::owner::private_check}, step);
+  const auto reports = survey_.poll(members, step);
   if (!reports) return met_at_ || has_data;
   met_at_ = met_at_.value_or(step.now);
   const bool is_new = step.now < *met_at_ + namesake_fails_within;
-  for (const auto& [who, report] : *reports) {
+  for (const auto& [who, report] : reports->answered) {
     if (!step.lives.is_own(who) && supersedes_private_chain(report, is_new, step))
       conflict_ = conflict_with_shared(who, report, step);
   }

@@ -6,7 +6,7 @@
 
 #include "base/random.hpp"
 #include "node/node_step.hpp"
-#include "node/procedures/peer_survey.hpp"
+#include "node/survey/survey_rounds.hpp"
 
 namespace artillery::detail {
 
@@ -33,7 +33,7 @@ private:
 
   random random_;
   time_point started_at_;
-  peer_survey survey_{{.interval = std::chrono::seconds{1}}};
+  survey_rounds survey_{std::chrono::seconds{1}};
   std::optional<time_point> met_at_;  ///< of the first reports from a shared chain
   std::optional<chain_conflict> conflict_;
   bool has_advised_ = false;

@@ -9,6 +9,7 @@
 #include "node/chain_role.hpp"
 #include "node/chain_tags.hpp"
 #include "node/life_cycle/copy_policy.hpp"
+#include "node/mutant.hpp"
 
 namespace artillery::detail {
 
@@ -110,6 +111,25 @@ std::string describe_step(recovery_kind kind, const node_step& step, const recov
          loss + " Nodes behind a network partition serve the old chain until they reach this one.";
 }
 
+/// Returns the silent nodes that may have a copy. Plain members never answer.
+std::vector<node_id> silent_hosts(const survey_result& peers, const node_step& step) {
+  std::vector<node_id> all = peers.silent;
+  std::erase_if(all, [&](const node_id& who) {
+    const auto said = peers.earlier.find(who);
+    const bool may_have_copy = said == peers.earlier.end() ? step.lives.is_host(who) : said->second.last.seq != 0;
+    return !may_have_copy || mutant(node_mutation::recovers_past_silence);
+  });
+  return all;
+}
+
+call_result timeout_of_recovery(const std::vector<node_id>& awaited, const node_step& step) {
+  const std::string text = awaited.empty() ? explain_failed_recovery(errc::timed_out)
+                                           : "no answer from " + step.lives.names_of(awaited) +
+                                                 ", where a more complete copy may be; nothing was changed. Repair the "
+                                                 "network or stop that node, and retry";
+  return {.error = errc::timed_out, .recovery = {recovery_kind::none, text}};
+}
+
 call_result result_of_recovery(std::error_code error, recovery_report report) {
   if (error) report.explanation = explain_failed_recovery(error);
   return {.error = error, .recovery = std::move(report)};
@@ -145,9 +165,7 @@ void recover_procedure::cancel(call_id call) {
 
 void recover_procedure::on_reply(const node_reply& reply) {
   for (recovery& each : recoveries_) {
-    if (each.asked.call != reply.of.number) continue;
-    if (reply.of.asks != ticket::question::none) return each.survey.on_reply(reply);
-    each.outcome = reply.error;
+    if (each.asked.call == reply.of.number) each.outcome = reply.error;
   }
 }
 
@@ -197,23 +215,24 @@ std::optional<call_result> recover_procedure::advance(recovery& one, node_step& 
   }
   if (one.report) return one.outcome ? std::optional{result_of_recovery(*one.outcome, *one.report)} : std::nullopt;
   const bool only_restarts = one.asked.restart.has_value();
-  if (step.has_reached(one.until)) return result_of_recovery(errc::timed_out, {});
+  if (step.has_reached(one.until)) return timeout_of_recovery(one.awaited, step);
   if (!only_restarts && (!step.settings.has_replica() || step.facts.is_private))
     return result_of_recovery(step.facts.is_private && step.is_chain_replica() ? errc::has_quorum : errc::not_serving,
                               {});
   if (!only_restarts && !step.has_reached(started_at_ + running_nodes_known_after)) return std::nullopt;
-  const auto all = one.survey.poll(step.lives.others(), {ticket::owner::recover, one.asked.call}, step);
-  if (!all) return std::nullopt;
+  const auto peers = one.survey.update(step.lives.others(), step);
+  if (!peers) return std::nullopt;
+  const peer_reports& all = peers->answered;
   const auto has_recovered = [&](const auto& each) { return each.second.lineage.supersedes(step.lineage); };
-  if (parts.successor.is_joining() || (!parts.successor.is_stopped() && std::ranges::any_of(*all, has_recovered)))
+  if (parts.successor.is_joining() || (!parts.successor.is_stopped() && std::ranges::any_of(all, has_recovered)))
     return result_of_recovery(only_restarts ? errc::chain_in_use : errc::already_running, {});
   // Each node reports its recovery before it asks. So of two at once, one sees the other, and the lower id goes first.
-  for (const auto& [who, other] : *all) {
+  for (const auto& [who, other] : all) {
     if (other.recovery == recovery_stage::none || step.lives.is_own(who) || !one.asked.how.is_confirmed) continue;
     if (other.recovery == recovery_stage::compares && step.settings.id < who) return std::nullopt;
     return result_of_recovery(only_restarts ? errc::chain_in_use : errc::already_running, {});
   }
-  const peer_reports reports = reports_of_own_chain(*all, step);
+  const peer_reports reports = reports_of_own_chain(all, step);
   recovery_report report =
       compare_copies(only_restarts ? recovery_kind::restart : needed_step(reports, step, parts), reports, step);
   if (!only_restarts && !parts.has_chain) return result_of_recovery(errc::not_serving, std::move(report));
@@ -230,6 +249,9 @@ std::optional<call_result> recover_procedure::advance(recovery& one, node_step& 
           ". This node has lost the copy for which it has stopped, so move its directory away";
     return refusal;
   }
+  // The refusals above need no further answer. A step does, since it sets aside what a silent node may have.
+  one.awaited = silent_hosts(*peers, step);
+  if (!one.awaited.empty() && report.kind != recovery_kind::keep && !is_in_use) return std::nullopt;
   report.explanation = describe_step(report.kind, step, parts);
   if (!one.asked.how.is_confirmed) return call_result{.recovery = std::move(report)};
   return take_step(one, std::move(report), step, parts);

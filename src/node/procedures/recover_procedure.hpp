@@ -6,9 +6,9 @@
 
 #include "node/node_step.hpp"
 #include "node/procedures/force_procedure.hpp"
-#include "node/procedures/peer_survey.hpp"
 #include "node/procedures/succession.hpp"
 #include "node/root_state.hpp"
+#include "node/survey/survey_rounds.hpp"
 
 namespace artillery::detail {
 
@@ -53,7 +53,8 @@ private:
   struct recovery {
     recover_call asked;
     time_point until;
-    peer_survey survey{{.copy_question = peer_survey::position_question}};
+    call_survey survey{survey_depth::with_copies};
+    std::vector<node_id> awaited{};            ///< silent nodes that may have the best copy
     std::optional<recovery_report> report{};   ///< set once the step has begun
     std::optional<std::error_code> outcome{};  ///< of a step other than a force
   };

@@ -30,7 +30,6 @@ void replace_procedure::begin(const replace_call& call, time_point now) {
 void replace_procedure::on_reply(const node_reply& reply) {
   for (replacement& each : replacements_) {
     if (each.call.call != reply.of.number) continue;
-    if (reply.of.asks != ticket::question::none) return each.survey.on_reply(reply);
     each.reply = reply.error;
     each.epoch = reply.view.epoch;
   }
@@ -109,7 +108,7 @@ void replace_procedure::prepare(replacement& one, node_step& step) {
     if (step.has_reached(one.until)) return end(one, is_admitted ? errc::timed_out : errc::unknown_member, step);
     if (!is_admitted && is_attempt_due(one, step)) request_change(replication::view_change::add(by), step);
   } else if (may_lose_copy(one, step)) {
-    if (!one.reports || !step.has_reached(one.until)) return;
+    if (!one.survey.is_current() || !step.has_reached(one.until)) return;
     step.log(log_level::error, std::string{last_log_stays_advice});
     end(one, errc::last_copy, step);
   } else if (!gets_vote) {
@@ -128,11 +127,16 @@ bool replace_procedure::may_lose_copy(replacement& one, node_step& step) {
   if (!has_log || gone == one.call.by || !step.lives.is_present(gone)) return false;
   std::vector<node_id> asked = nodes_in_view(step.newest_view());
   asked.push_back(gone);
-  if (auto fresh = one.survey.poll(asked, {ticket::owner::replace, one.call.call}, step))
-    one.reports = std::move(fresh);
-  if (!one.reports) return true;
-  one.reports->try_emplace(gone, peer_report{.known = {step.genesis}, .holds_log = true});
-  return one.reports->at(gone).holds_log && may_release({gone}, step.newest_view(), *one.reports).holders.empty();
+  const auto peers = one.survey.update(asked, step);
+  if (!peers) return true;
+  if (peers->answered.contains(gone))
+    return peers->answered.at(gone).holds_log && may_release({gone}, step.newest_view(), *peers).holders.empty();
+  // A silent node may hold the log, so another replica must show that it has all of it.
+  return std::ranges::none_of(step.newest_view().replicas, [&](const replication::member& each) {
+    const auto other = peers->answered.find(each.id.node);
+    return other != peers->answered.end() && other->second.epoch != 0 && other->second.has_log() &&
+           !other->second.is_leaving;
+  });
 }
 
 void replace_procedure::replace_vote(replacement& one, const replication::member& by, node_step& step) {

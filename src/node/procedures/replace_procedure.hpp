@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "node/node_step.hpp"
-#include "node/procedures/peer_survey.hpp"
+#include "node/survey/survey_rounds.hpp"
 
 namespace artillery::detail {
 
@@ -36,8 +36,7 @@ private:
     stage reached = stage::prepare;
     std::uint64_t epoch = 0;  ///< of the view with the new voter
     std::optional<std::error_code> reply{};
-    peer_survey survey{};
-    std::optional<peer_reports> reports{};
+    call_survey survey{};
     time_point retry_at{};
     bool had_replica = false;  ///< of `call.gone`, which may withdraw as soon as its vote has moved
     bool is_removed = false;   ///< this call has asked for its removal

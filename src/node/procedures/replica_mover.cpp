@@ -33,6 +33,7 @@ std::vector<node_id> useful_spares(const std::vector<outgoing_voter>& outgoing, 
     if (has_drained) return false;
     return std::ranges::none_of(outgoing, [&](const outgoing_voter& each) {
       if (each.why == outgoing_voter::ground::guards_zone) return each.node == who;
+      if (each.why == outgoing_voter::ground::leaves) return false;  // it has its successor admitted
       if (each.why == outgoing_voter::ground::no_replica || lists_node(chain.voters, who)) return false;
       return each.why != outgoing_voter::ground::zone || roll.spreads(each.node, who);
     });
@@ -89,13 +90,13 @@ void replica_mover::admit(const std::vector<outgoing_voter>& outgoing, const vot
     return (is_at_tail(step) && !lists_node(here.candidates, who)) || std::ranges::any_of(here.readmissions, is_paused);
   });
   if (spares.empty() || !step.has_reached(admits_at_)) return;
-  const auto answers = spares_.poll(spares, {ticket::owner::voters, of_spares}, step);
+  const auto answers = spares_.poll(spares, step);
   if (!answers) return;
   admits_at_ = step.now + move_interval;
   const bool needs_disk = here.view.storage != replication::storage_mode::memory;
   const auto chosen = std::ranges::find_if(spares, [&](const node_id& who) {
-    const auto found = answers->find(who);
-    if (found == answers->end()) return false;
+    const auto found = answers->answered.find(who);
+    if (found == answers->answered.end()) return false;
     const peer_report& spare = found->second;
     const bool may_join = is_at_tail(step) || spare.known.genesis == step.genesis;
     return may_join && spare.can_host && spare.is_sound && (spare.is_durable || !needs_disk);
@@ -109,7 +110,7 @@ void replica_mover::withdraw(node_step& step) {
   const replication::view& chain = step.newest_view();
   step.pending.push_back(step.lives.name_of(step.settings.id) + " keeps its replica until the others are complete");
   if (!step.has_reached(withdraws_at_)) return;
-  const auto answers = replicas_.poll(nodes_in_view(chain), {ticket::owner::voters, of_replicas}, step);
+  const auto answers = replicas_.poll(nodes_in_view(chain), step);
   if (!answers || chain.storage == replication::storage_mode::syncing) return;
   if (!may_release({step.settings.id, step.size()}, chain, *answers).is_safe()) return;
   withdraws_at_ = step.now + move_interval;

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "node/procedures/peer_survey.hpp"
 #include "node/procedures/voter_plan.hpp"
+#include "node/survey/survey_rounds.hpp"
 
 namespace artillery::detail {
 
@@ -14,14 +14,9 @@ namespace artillery::detail {
 /// The tail also admits a spare to relieve a drained replica, or if one zone has all replicas.
 class replica_mover {
 public:
-  void on_reply(const node_reply& reply) { (reply.of.number == of_spares ? spares_ : replicas_).on_reply(reply); }
   void update(const std::vector<outgoing_voter>& outgoing, bool is_hand_over_due, node_step& step);
 
 private:
-  // Numbers of tickets; 0 is that of `voter_keeper`.
-  static constexpr std::uint64_t of_spares = 1;
-  static constexpr std::uint64_t of_replicas = 2;
-
   void note_own_place(const voter_roll& roll, const node_step& step);
   void admit(const std::vector<outgoing_voter>& outgoing, const voter_roll& roll, node_step& step);
   void withdraw(node_step& step);
@@ -31,8 +26,8 @@ private:
   bool yields_ = false;             ///< this replica withdraws if the chain has more than its size
   time_point admits_at_{};
   time_point withdraws_at_{};
-  peer_survey spares_;
-  peer_survey replicas_;
+  survey_rounds spares_;
+  survey_rounds replicas_;
 };
 
 }  // namespace artillery::detail

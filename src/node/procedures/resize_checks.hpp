@@ -4,7 +4,7 @@
 #include <string>
 #include <system_error>
 
-#include "node/procedures/peer_survey.hpp"
+#include "node/survey/survey_rounds.hpp"
 
 namespace artillery::detail {
 

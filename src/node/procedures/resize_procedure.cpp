@@ -8,6 +8,7 @@
 #include "node/diagnosis/pending_changes.hpp"
 #include "node/knobs.hpp"
 #include "node/mutant.hpp"
+#include "node/survey/report_checks.hpp"
 
 namespace artillery::detail {
 
@@ -41,6 +42,18 @@ std::string explain_missing_vote(const peer_reports& answers, const node_step& s
   return {};
 }
 
+/// Says how the stored size of the root differs from what a resize has asked for. Empty if it does not.
+std::string explain_other_resize(const resize_call& asked, const node_step& step) {
+  const auto is_kept = [&](const node_id& who) { return std::ranges::count(step.known_size.keep, who) != 0; };
+  if (step.size() != asked.size) {
+    return "a simultaneous resize has set the size of the root to " + std::to_string(step.size()) +
+           ", which may not match the number of copies: repeat the resize that you want";
+  }
+  return std::ranges::all_of(asked.how.keep, is_kept)
+             ? ""
+             : "a simultaneous resize keeps other nodes in the root: repeat the resize that you want";
+}
+
 /// Returns where to resize if this node waits beside a private chain, which it cannot use. Otherwise the text is empty.
 std::string refer_to_lone_node(const node_step& step) {
   if (!step.settings.has_replica() || step.facts.is_private || step.genesis != 0) return {};
@@ -60,12 +73,7 @@ void resize_procedure::cancel(call_id call) {
 
 void resize_procedure::on_reply(const node_reply& reply) {
   for (open_call& each : calls_) {
-    if (each.asked.call != reply.of.number) continue;
-    if (reply.of.to == ticket::owner::size_write) {
-      each.written = reply.error;
-    } else {
-      each.survey.on_reply(reply);
-    }
+    if (each.asked.call == reply.of.number) each.written = reply.error;
   }
 }
 
@@ -105,16 +113,16 @@ void resize_procedure::advance(open_call& one, node_step& step, bool is_serving)
 /// Spare nodes publish no tags, so it asks all members.
 void resize_procedure::check(open_call& one, node_step& step) {
   const std::vector<node_id> others = step.lives.others();
-  const auto answers = one.survey.poll(others, {ticket::owner::resize, one.asked.call}, step);
-  if (!answers) return;
-  if (const std::string text = explain_unconfirmed(*answers, step); !text.empty()) {
+  const auto peers = one.survey.poll(others, step);
+  if (!peers) return;
+  if (const std::string text = explain_unconfirmed(peers->answered, step); !text.empty()) {
     one.result.reason = "the size is unchanged: the time ran out while " + text + ". See the status, and retry";
     return;
   }
-  const resize_verdict verdict = judge_resize(one.asked, *answers, step);
+  const resize_verdict verdict = judge_resize(one.asked, peers->answered, step);
   if (verdict.error) {
     one.result.reason = verdict.reason;
-    if (answers->size() > others.size() || knobs::resize_rounds_max.is_reached_by(++one.rounds))
+    if (peers->silent.empty() || knobs::resize_rounds_max.is_reached_by(++one.rounds))
       end(one, verdict.error, verdict.reason, step);
     return;
   }
@@ -140,28 +148,29 @@ void resize_procedure::end_write(open_call& one, std::error_code error, node_ste
 }
 
 void resize_procedure::confirm(open_call& one, node_step& step) {
-  const auto answers =
-      one.survey.poll(nodes_in_view(step.newest_view()), {ticket::owner::resize, one.asked.call}, step);
-  if (!answers || !explain_unconfirmed(*answers, step).empty()) return;
-  if (step.size() == one.asked.size) return end(one, {}, {}, step);
-  end(one, errc::busy,
-      "a simultaneous resize has set the size of the root to " + std::to_string(step.size()) +
-          ", which may not match the number of copies: repeat the resize that you want",
-      step);
+  const auto peers = one.survey.poll(nodes_in_view(step.newest_view()), step);
+  if (!peers || !explain_unconfirmed(peers->answered, step).empty()) return;
+  std::string other = explain_other_resize(one.asked, step);
+  const std::error_code error = other.empty() ? std::error_code{} : errc::busy;
+  end(one, error, std::move(other), step);
 }
 
 void resize_procedure::wait(open_call& one, node_step& step) {
   if (one.next.serial != 0 && step.known_size.serial > one.next.serial)
     return end(one, errc::busy, "a later resize to " + std::to_string(step.size()) + " has replaced this one", step);
   if (mutant(node_mutation::settles_unasked) && describe_pending(step).empty()) return end(one, {}, {}, step);
-  const auto answers =
-      one.survey.poll(nodes_in_view(step.newest_view()), {ticket::owner::resize, one.asked.call}, step);
-  if (!answers || step.known_size.serial < one.next.serial) return;
-  one.result.reason = explain_unsettled(*answers, step);
-  if (one.result.reason.empty()) one.result.reason = explain_missing_vote(*answers, step);
+  const auto peers = one.survey.poll(nodes_in_view(step.newest_view()), step);
+  if (!peers || step.known_size.serial < one.next.serial) return;
+  one.result.reason = explain_unsettled(peers->answered, step);
+  if (one.result.reason.empty()) one.result.reason = explain_missing_vote(peers->answered, step);
   if (!one.result.reason.empty()) return;
   if (one.next.serial != 0 && step.size() != one.next.replicas)
     return end(one, errc::outcome_unknown, "the chain began again before it had shrunk: retry", step);
+  // The wait of a root follows a write by another call.
+  if (one.next.serial == 0 && one.asked.size != 0) {
+    if (std::string other = explain_other_resize(one.asked, step); !other.empty())
+      return end(one, errc::busy, std::move(other), step);
+  }
   for (const node_id& each : one.asked.how.keep) {
     if (!lists_node(step.newest_view().replicas, each))
       return end(one, errc::outcome_unknown, step.lives.name_of(each) + " must stay, but has lost its replica: retry",

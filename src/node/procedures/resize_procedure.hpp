@@ -15,10 +15,14 @@ namespace artillery::detail {
 class resize_procedure {
 public:
   void begin(const resize_call& call) { calls_.push_back({call, stage::check}); }
-  void begin_wait(call_id call, duration timeout) { calls_.push_back({{call, 0, {timeout}}, stage::wait}); }
-  /// Asks the replicas of the root whether it still has this size. If not, the call ends with `busy`.
-  void begin_confirm(call_id call, std::size_t size, duration timeout) {
-    calls_.push_back({{call, size, {timeout}}, stage::confirm});
+  /// `size`, `keep`: those of an earlier call, which the chain must still have at the end. 0: any size.
+  void begin_wait(call_id call, duration timeout, std::size_t size = 0, std::vector<node_id> keep = {}) {
+    calls_.push_back({{call, size, {.timeout = timeout, .keep = std::move(keep)}}, stage::wait});
+  }
+  /// Asks the replicas of the root whether it still has this size, and keeps these nodes. If not, the call ends with
+  /// `busy`.
+  void begin_confirm(call_id call, duration timeout, std::size_t size, std::vector<node_id> keep) {
+    calls_.push_back({{call, size, {.timeout = timeout, .keep = std::move(keep)}}, stage::confirm});
   }
   /// Ends a call without a result.
   void cancel(call_id call);
@@ -33,7 +37,7 @@ private:
     resize_call asked;
     stage reached;
     std::optional<time_point> until{};
-    peer_survey survey{};
+    survey_rounds survey{};
     std::size_t rounds = 0;
     replication::chain_size next{};
     std::optional<std::error_code> written{};

@@ -7,6 +7,7 @@
 #include "node/knobs.hpp"
 #include "node/mutant.hpp"
 #include "node/procedures/staying_replicas.hpp"
+#include "node/survey/report_checks.hpp"
 
 namespace artillery::detail {
 
@@ -40,8 +41,7 @@ void shrink_procedure::update(node_step& step) {
   if (request == terms) withdraw_as_surplus(step);
   if (here.view.replicas.front().id != here.self || here.view.replicas.size() < step.size()) return;
   if (attempt_.terms != terms) attempt_ = {terms, step.now};
-  if (const auto answers = survey_.poll(nodes_in_view(here.view), {ticket::owner::shrink}, step))
-    decide(*answers, step);
+  if (const auto peers = survey_.poll(nodes_in_view(here.view), step)) decide(peers->answered, step);
   if (!attempt_.obstacle.empty()) step.pending.push_back(attempt_.obstacle);
   if (step.now < attempt_.confirmed_until) step.confirmed_staying = attempt_.staying;
 }

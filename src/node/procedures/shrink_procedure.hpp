@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "node/procedures/peer_survey.hpp"
+#include "node/survey/survey_rounds.hpp"
 
 namespace artillery::detail {
 
@@ -18,7 +18,6 @@ public:
   static constexpr std::string_view topic = "artillery.surplus";
 
   void on_message(const membership::message& said) { request_ = said.payload.text(); }
-  void on_reply(const node_reply& reply) { survey_.on_reply(reply); }
   /// Sets `node_step::staying`.
   void update(node_step& step);
 
@@ -37,7 +36,7 @@ private:
   void drop_surplus(const peer_reports& answers, node_step& step) const;
   void finish(node_step& step) const;
 
-  peer_survey survey_;
+  survey_rounds survey_;
   attempt attempt_;
   std::string request_;
 };

@@ -47,13 +47,13 @@ std::string objection_to_staying(const std::vector<node_id>& staying, const peer
       return "waiting until " + step.lives.name_of(each) + " has left";
   }
   if (staying.size() == replicas.size()) return {};
-  peer_reports kept;
-  for (const node_id& each : staying) kept.emplace(each, answers.at(each));
+  survey_result kept;
+  for (const node_id& each : staying) kept.answered.emplace(each, answers.at(each));
   for (const replication::member& each : replicas) {
     const node_id& who = each.id.node;
-    if (!kept.emplace(who, answers.at(who)).second) continue;
+    if (!kept.answered.emplace(who, answers.at(who)).second) continue;
     const shortfall lacks = may_release({who}, step.newest_view(), kept).lacks;
-    kept.erase(who);
+    kept.answered.erase(who);
     if (lacks == shortfall::none) continue;
     const std::string what = lacks == shortfall::disk     ? "the data on a disk"
                              : lacks == shortfall::health ? "a working disk and store"

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "node/procedures/peer_survey.hpp"
+#include "node/survey/survey_rounds.hpp"
 
 namespace artillery::detail {
 

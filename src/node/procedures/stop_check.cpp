@@ -1,4 +1,5 @@
 #include "node/procedures/stop_check.hpp"
+#include "node/survey/report_checks.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -39,12 +40,6 @@ std::string explain_unsafe_stop(peer_reports reports, const node_step& step) {
 
 }  // namespace
 
-void stop_check::on_reply(const node_reply& reply) {
-  for (check& each : checks_) {
-    if (each.call == reply.of.number) each.survey.on_reply(reply);
-  }
-}
-
 void stop_check::update(node_step& step, const std::string& stop_remark) {
   for (check& each : std::exchange(checks_, {})) {
     if (!advance(each, step, stop_remark)) checks_.push_back(std::move(each));
@@ -52,12 +47,14 @@ void stop_check::update(node_step& step, const std::string& stop_remark) {
 }
 
 bool stop_check::advance(check& one, node_step& step, const std::string& stop_remark) {
-  call_result result{.call = one.call, .error = one.survey.error(), .text = stop_remark};
+  call_result result{.call = one.call, .text = stop_remark};
+  one.until = one.until.value_or(step.now + one.timeout);
   // A cluster that needs no chain has nobody to ask.
-  if (!result.error && stop_remark.empty() && step.newest_view().epoch != 0) {
-    auto reports = one.survey.poll(nodes_in_view(step.newest_view()), {ticket::owner::stop_check, one.call}, step);
-    if (!reports) return false;
-    result.text = explain_unsafe_stop(*std::move(reports), step);
+  if (stop_remark.empty() && step.newest_view().epoch != 0) {
+    const std::vector<node_id> nodes = nodes_in_view(step.newest_view());
+    if (auto ended = one.survey.poll(nodes, step)) one.latest = std::move(ended);
+    if ((!one.latest || !one.latest->silent.empty()) && !step.has_reached(*one.until)) return false;
+    result.text = explain_unsafe_stop((one.latest ? *one.latest : one.survey.so_far(nodes, step)).answered, step);
   }
   step.out.results.push_back(std::move(result));
   return true;

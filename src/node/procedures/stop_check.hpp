@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "node/node_step.hpp"
-#include "node/procedures/peer_survey.hpp"
+#include "node/survey/survey_rounds.hpp"
 
 namespace artillery::detail {
 
@@ -12,8 +12,7 @@ namespace artillery::detail {
 /// chain. Membership takes a while to notice that one has ended.
 class stop_check {
 public:
-  void begin(call_id call, duration timeout) { checks_.push_back({call, peer_survey{{.timeout = timeout}}}); }
-  void on_reply(const node_reply& reply);
+  void begin(call_id call, duration timeout) { checks_.push_back({call, timeout}); }
   [[nodiscard]] bool is_idle() const noexcept { return checks_.empty(); }
   /// `stop_remark`: as in the node's status.
   void update(node_step& step, const std::string& stop_remark);
@@ -21,7 +20,10 @@ public:
 private:
   struct check {
     call_id call = 0;
-    peer_survey survey;
+    duration timeout{};
+    std::optional<time_point> until{};
+    survey_rounds survey{};
+    std::optional<survey_result> latest{};
   };
 
   /// Returns true if the call was completed.

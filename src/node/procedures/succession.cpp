@@ -101,7 +101,6 @@ void succession_files::on_reply(std::error_code error) {
 }
 
 void succession::on_reply(const node_reply& reply) {
-  if (reply.of.asks != ticket::question::none) return survey_.on_reply(reply);
   files_.on_reply(reply.error);
 }
 
@@ -157,16 +156,18 @@ void succession::follow_lineage(node_step& step, const chain_bootstrap& chain) {
   if (!may_have_rival) stopped_nodes_.clear();
   if (!may_have_rival && (has_learned_ || asked.empty())) return;
   asked.insert(asked.end(), waiting.begin(), waiting.end());
-  auto reports = survey_.poll(asked, {ticket::owner::succession}, step);
-  if (!reports) return;
-  reports->erase(step.settings.id);
+  auto peers = survey_.poll(asked, step);
+  if (!peers) return;
+  // A successor needs a majority of its voters that have answered, so silent nodes only delay it.
+  peer_reports& reports = peers->answered;
+  reports.erase(step.settings.id);
   // A node that may not vote publishes no chain.
-  for (auto& [who, report] : *reports) {
+  for (auto& [who, report] : reports) {
     if (step.lives.genesis_of(who) != report.lineage.genesis) report.voters = 0;
   }
-  learn(*reports);
+  learn(reports);
   describe(step);
-  yield(*reports, step);
+  yield(reports, step);
 }
 
 void succession::learn(const peer_reports& reports) {

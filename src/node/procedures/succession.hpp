@@ -9,7 +9,7 @@
 
 #include "node/node_step.hpp"
 #include "node/procedures/chain_bootstrap.hpp"
-#include "node/procedures/peer_survey.hpp"
+#include "node/survey/survey_rounds.hpp"
 
 namespace artillery::detail {
 
@@ -82,7 +82,7 @@ private:
 
   lineage lineage_;
   succession_files files_;
-  peer_survey survey_{{.interval = std::chrono::milliseconds{500}}};
+  survey_rounds survey_{std::chrono::milliseconds{500}};
   bool has_learned_ = false;            ///< the lineage, from another node of the chain
   std::uint64_t rival_generation_ = 0;  ///< the highest of the other chains of this lineage
   std::uint64_t successor_epoch_ = 0;

@@ -37,11 +37,16 @@ void request_change(replication::view_change what, node_step& step) {
 }
 
 /// The successors take turns, since one may not ask to join.
-void admit_successor(const std::vector<node_id>& successors, time_point& next_at, node_step& step) {
+void admit_successor(std::vector<node_id> successors, const survey_result& peers, time_point& next_at,
+                     node_step& step) {
   const replication::view& chain = step.newest_view();
-  const auto is_replica = [&](const node_id& who) { return lists_node(chain.replicas, who); };
+  // A silent replica may still be a copy. Another learner beside it would only grow the chain.
+  if (std::ranges::any_of(successors, [&](const node_id& who) { return lists_node(chain.replicas, who); })) return;
+  std::erase_if(successors, [&](const node_id& who) {
+    return !peers.answered.contains(who) || std::ranges::count(chain.kept_out, who) != 0;
+  });
   if (successors.empty() || chain.replicas.size() < step.size() || !chain.learners.empty()) return;
-  if (std::ranges::any_of(successors, is_replica) || !step.has_reached(next_at)) return;
+  if (!step.has_reached(next_at)) return;
   next_at = step.now + tail_request_timeout;
   step.wake_at(next_at);
   const auto turn = static_cast<std::size_t>(step.now.time_since_epoch() / tail_request_timeout);

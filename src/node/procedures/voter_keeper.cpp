@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "base/assert.hpp"
 #include "node/knobs.hpp"
 #include "node/mutant.hpp"
 
@@ -50,30 +51,42 @@ void report_unknown_successors(const voter_plan& plan, const voter_roll& roll, n
 
 }  // namespace
 
-void voter_keeper::on_reply(const node_reply& reply) {
-  if (reply.of.number != 0) return mover_.on_reply(reply);
-  reply_ = reply.error;
-}
-
 void voter_keeper::update(node_step& step) {
   if (const auto reply = std::exchange(reply_, std::nullopt)) end_hand_over(*reply, step);
+  // A nomination lasts until this node can see the outcome of its hand-over.
+  if (!tend_votes(step) && !proposed_) stand_ins_ = {};
+  step.nominee = nominee();
+}
+
+bool voter_keeper::tend_votes(node_step& step) {
   const replication::view& chain = step.newest_view();
-  if (!step.settings.has_replica() || step.facts.is_private || chain.voters.empty()) return;
+  if (!step.settings.has_replica() || step.facts.is_private || chain.voters.empty()) return false;
   report_drained_nodes(step);
   // Without a majority, this node may be the one that is cut off.
-  if (!has_majority(chain, step.lives) || has_fixed_voters(step)) return missing_since_.clear();
+  if (!has_majority(chain, step.lives) || has_fixed_voters(step)) {
+    missing_since_.clear();
+    return false;
+  }
+
   const voter_roll roll{chain, step.facts, step.lives};
   const voter_plan plan{step, find_lost_voters(roll, step), failed_};
   const auto next = plan.next();
   mover_.update(plan.outgoing(), next.has_value(), step);
-  if (!next) return report_unknown_successors(plan, roll, step);
   const bool is_head = step.is_chain_replica() && chain.replicas.front().id == step.facts.replica.self;
+  if (!next) {
+    report_unknown_successors(plan, roll, step);
+    if (!is_head || !plan.needs_stand_in()) return false;
+    const bool is_free = !proposed_ && step.has_reached(retry_at_);
+    if (const auto found = is_free ? stand_ins_.update(plan, roll, step) : std::nullopt) hand_over(*found, roll, step);
+    return true;
+  }
   // A head of release 0.4 leaves such a vote where it is. Whoever waits for the chain to settle asks the head, too.
   if (is_head || !next->follows_replica)
     step.pending.push_back(next->summary + (last_error_ ? " (last attempt: " + last_error_.message() + ')' : ""));
   const bool resigns = is_own_vote_unwritable(step) && lists_node(chain.voters, step.settings.id) &&
                        !lists_node(next->next, step.settings.id);
   if ((is_head || resigns) && !proposed_ && step.has_reached(retry_at_)) hand_over(*next, roll, step);
+  return false;
 }
 
 std::vector<node_id> voter_keeper::find_lost_voters(const voter_roll& roll, node_step& step) {
@@ -91,7 +104,7 @@ std::vector<node_id> voter_keeper::find_lost_voters(const voter_roll& roll, node
     if (runs && !is_unwritable) continue;
     if (is_unwritable) step.wake_at(step.now + own_vote_check_interval);
     const time_point since = missing_since_[each.id] = before.try_emplace(each.id, step.now).first->second;
-    const bool has_stopped = lives.has_lost_vote(each) || (lives.is_gone(who) && !lives.has_failed(who));
+    const bool has_stopped = lives.has_lost_vote(each) || lives.has_left(who);
     const bool cannot_return = has_stopped && !lives.keeps_vote(who);
     if (cannot_return || step.has_reached(since + step.settings.replace_after)) lost.push_back(who);
   }
@@ -99,6 +112,7 @@ std::vector<node_id> voter_keeper::find_lost_voters(const voter_roll& roll, node
 }
 
 void voter_keeper::hand_over(const planned_voters& plan, const voter_roll& roll, node_step& step) {
+  ARTILLERY_INVARIANT(!proposed_ && !plan.next.empty());
   const replication::view& chain = step.newest_view();
   replication::voter_hand_over what{chain.voters, plan.next};
   what.epoch = chain.epoch;
@@ -120,6 +134,7 @@ void voter_keeper::end_hand_over(std::error_code error, node_step& step) {
   const std::vector<replication::member> proposed = std::exchange(proposed_, std::nullopt).value();
   if (!error) failed_.clear();
   if (!has_failed) return;
+  stand_ins_.drop_nominee();
   for (const replication::member& each : proposed) {
     if (each.id.incarnation != 0) continue;
     std::erase(failed_, each.id.node);

@@ -1,6 +1,7 @@
 #include "node/procedures/voter_plan.hpp"
 
 #include <algorithm>
+#include <array>
 #include <tuple>
 #include <utility>
 
@@ -14,6 +15,7 @@ const char* reason_to_leave(outgoing_voter::ground why) noexcept {
   switch (why) {
     case outgoing_voter::ground::lost: return " is gone, or cannot vote";
     case outgoing_voter::ground::dismissed: return " was drained or removed";
+    case outgoing_voter::ground::leaves: return " leaves";
     case outgoing_voter::ground::zone: return " shares its zone with too many voters";
     case outgoing_voter::ground::no_replica:
     case outgoing_voter::ground::guards_zone: return " has no replica";
@@ -39,6 +41,47 @@ voter_plan::voter_plan(const node_step& step, const std::vector<node_id>& lost, 
   if (follows && !step.is_shrinking() && !mutant(node_mutation::votes_stay_behind) &&
       !mutant(node_mutation::never_replaces_voter))
     add_voters_without_replica();
+  if (step.settings.replace_voters) add_leaving_voters();
+}
+
+/// Also during a shrink, which may wait for this very leave.
+void voter_plan::add_leaving_voters() {
+  for (const replication::member& each : chain_.voters) {
+    const node_id& who = each.id.node;
+    const bool leaves = step_.lives.is_own(who) ? step_.waits_to_leave : step_.others_leaving.contains(who);
+    if (leaves && std::ranges::count(outgoing_, who, &outgoing_voter::node) == 0)
+      outgoing_.push_back({who, outgoing_voter::ground::leaves});
+  }
+}
+
+bool voter_plan::takes_stand_in(const outgoing_voter& voter) const {
+  if (!step_.settings.replace_voters || mutant(node_mutation::votes_wait_for_copy)) return false;
+  return voter.why == outgoing_voter::ground::leaves || step_.others_leaving.contains(voter.node) ||
+         !step_.lives.is_present(voter.node);
+}
+
+bool voter_plan::needs_stand_in() const {
+  return step_.staying().empty() &&
+         std::ranges::any_of(outgoing_, [&](const auto& each) { return takes_stand_in(each); });
+}
+
+/// A learner is better than a spare, since it will keep the vote. A blocked disk may not even take a vote.
+std::optional<planned_voters> voter_plan::next_with(const std::vector<stand_in>& offers) const {
+  std::array<voters, 3> by_rank;
+  for (const stand_in& each : offers)
+    by_rank.at(!each.is_sound ? 2 : lists_node(chain_.learners, each.voter.id.node) ? 0 : 1).push_back(each.voter);
+  // Otherwise a learner that cannot be reached would be tried for ever.
+  for (const bool has_failed : {false, true}) {
+    for (voters candidates : by_rank) {
+      if (!has_failed)
+        std::erase_if(candidates, [&](const auto& one) { return std::ranges::count(failed_, one.id.node) != 0; });
+      for (const outgoing_voter& each : outgoing_) {
+        if (auto next = takes_stand_in(each) ? swap(each, chain_.voters, candidates) : std::nullopt)
+          return describe(*std::move(next), step_.lives.name_of(each.node) + reason_to_leave(each.why));
+      }
+    }
+  }
+  return std::nullopt;
 }
 
 bool voter_plan::stays(const node_id& voter) const {
@@ -84,9 +127,10 @@ void voter_plan::add_voters_of_dominant_zone() {
 std::optional<planned_voters> voter_plan::next() const {
   if (!step_.staying().empty()) return shrink();
   for (const outgoing_voter& each : outgoing_) {
-    auto next = swap(each, chain_.voters);
+    auto next = swap(each, chain_.voters, roll_.successors());
     if (!next) continue;
-    if (mutant(node_mutation::swaps_two_voters)) next = swap(outgoing_.back(), *next).value_or(*next);
+    if (mutant(node_mutation::swaps_two_voters))
+      next = swap(outgoing_.back(), *next, roll_.successors()).value_or(*next);
     planned_voters plan = describe(*std::move(next), step_.lives.name_of(each.node) + reason_to_leave(each.why));
     plan.follows_replica =
         each.why == outgoing_voter::ground::no_replica || each.why == outgoing_voter::ground::guards_zone;
@@ -121,10 +165,10 @@ std::optional<planned_voters> voter_plan::grow() const {
   return describe(std::move(next), "the size of the chain is " + std::to_string(step_.size()));
 }
 
-std::optional<voter_plan::voters> voter_plan::swap(const outgoing_voter& leaving, voters next) const {
+std::optional<voter_plan::voters> voter_plan::swap(const outgoing_voter& leaving, voters next,
+                                                   voters candidates) const {
   if (std::erase_if(next, [&](const auto& each) { return each.id.node == leaving.node; }) == 0) return std::nullopt;
   if (leaving.why == outgoing_voter::ground::lost && mutant(node_mutation::removes_absent_voter)) return next;
-  voters candidates = roll_.successors();
   std::erase_if(candidates, [&](const replication::member& each) {
     const bool is_weaker = step_.lives.keeps_vote(leaving.node) && !step_.lives.keeps_vote(each.id.node);
     if (step_.others_leaving.contains(each.id.node) || (step_.lives.is_own(each.id.node) && step_.is_leaving))

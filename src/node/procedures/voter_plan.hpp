@@ -15,12 +15,19 @@ struct outgoing_voter {
   enum class ground : std::uint8_t {
     lost,
     dismissed,
+    leaves,      ///< it still has its replica, and waits for a successor
     zone,        ///< its zone has too many votes
     no_replica,  ///< votes follow replicas
     guards_zone  ///< it has no replica, but only successors in crowded zones. So a replica should move to it instead
   };
   node_id node;
   ground why{};
+};
+
+/// A learner or a spare that could vote.
+struct stand_in {
+  replication::member voter;  ///< as in `voter_hand_over::to`
+  bool is_sound = true;       ///< see `peer_report`
 };
 
 struct planned_voters {
@@ -38,6 +45,10 @@ public:
 
   /// Returns the hand-over that is due and possible now.
   [[nodiscard]] std::optional<planned_voters> next() const;
+  /// Whether a voter leaves or is absent, so that even a node without a replica is better.
+  [[nodiscard]] bool needs_stand_in() const;
+  /// Returns the hand-over of such a vote to one of these nodes, which is the last of its voters.
+  [[nodiscard]] std::optional<planned_voters> next_with(const std::vector<stand_in>& offers) const;
   /// The most urgent one comes first.
   [[nodiscard]] const std::vector<outgoing_voter>& outgoing() const noexcept { return outgoing_; }
 
@@ -46,11 +57,13 @@ private:
 
   void add_voters_of_dominant_zone();
   void add_voters_without_replica();
+  void add_leaving_voters();
+  [[nodiscard]] bool takes_stand_in(const outgoing_voter& voter) const;
   [[nodiscard]] bool crowds_zone(const node_id& from, const node_id& to) const;
   [[nodiscard]] bool stays(const node_id& voter) const;
   [[nodiscard]] std::optional<planned_voters> shrink() const;
   [[nodiscard]] std::optional<planned_voters> grow() const;
-  [[nodiscard]] std::optional<voters> swap(const outgoing_voter& leaving, voters next) const;
+  [[nodiscard]] std::optional<voters> swap(const outgoing_voter& leaving, voters next, voters candidates) const;
   [[nodiscard]] std::optional<replication::member> best_of(voters candidates, const voters& beside) const;
   [[nodiscard]] bool keeps_durability(const voters& next) const;
   [[nodiscard]] planned_voters describe(voters next, const std::string& reason) const;

@@ -69,6 +69,12 @@ public:
   /// Whether it could hold this much data at all.
   [[nodiscard]] bool bears(std::uint64_t data) const noexcept;
 
+  /// Whether it has a complete copy with at least half of this much data.
+  [[nodiscard]] bool holds_most_of(std::uint64_t data) const noexcept {
+    return held_.can_copy && data_bytes() + usage_.engine.objects >= data / 2;
+  }
+  /// Whether a copy here takes the room of other chains.
+  [[nodiscard]] bool is_shared() const noexcept { return rivals().count != 0; }
   [[nodiscard]] const disk_usage& usage() const noexcept { return usage_; }
   /// Expected size of a copy.
   [[nodiscard]] std::uint64_t data_bytes() const noexcept;

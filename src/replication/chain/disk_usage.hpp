@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "artillery/clock.hpp"
+#include "replication/interface/disk_margin.hpp"
 
 namespace artillery::replication {
 
@@ -85,9 +86,7 @@ struct disk_usage {
   [[nodiscard]] bool is_log_long() const noexcept { return log > copy + copy / 4 + 64 * unit; }
 
   /// Returns the space that stays free for erasures and sessions, if the accounts use this much.
-  [[nodiscard]] std::uint64_t margin_with(std::uint64_t used) const noexcept {
-    return std::clamp((free + used) / 16, unit, 64 * unit);
-  }
+  [[nodiscard]] std::uint64_t margin_with(std::uint64_t used) const noexcept { return disk_margin(free + used, unit); }
 
   /// Returns the size that the reserve should have. It must hold the writes in flight and the erasures that follow.
   /// It changes in large steps, and so only seldom.

@@ -90,6 +90,9 @@ bool space_policy::may_join(const persistence& own, const placement& place,
                             const replica_config& config) const noexcept {
   if (own.is_saving_engine()) return false;
   if (own.space().suits(data_to_hold(own))) return true;
+  // The exceptions below are for a replica that returns. A new copy must not stop the other chains on this disk.
+  const bool is_new_copy = !had_copy_ && !own.space().holds_most_of(data_to_hold(own));
+  if (is_new_copy && own.space().is_shared()) return false;
   // This disk is fuller than the others. It would stop the writes for which they still have room.
   if (was_spared_ && own.space().is_full() &&
       can_spare(eviction_reason::disk_full, place.view().replicas.size(), config))
@@ -100,6 +103,7 @@ bool space_policy::may_join(const persistence& own, const placement& place,
 
 bool space_policy::begin_learning(const persistence& own) noexcept {
   const bool starts_over = needs_checkpoint(own);
+  had_copy_ = had_copy_ || own.space().holds_most_of(data_to_hold(own));
   has_overflowed_ = false;
   return starts_over;
 }
@@ -112,6 +116,7 @@ bool space_policy::takes(std::size_t size, const persistence& own, const replica
 
 void space_policy::hash(detail::state_hash& into, time_point now) const {
   into.add(measures_at_, now).add(was_spared_).add(demand_.data_bytes).add(demand_.is_tight).add(has_overflowed_);
+  into.add(had_copy_);
 }
 
 std::uint64_t space_policy::data_to_hold(const persistence& own) const noexcept {

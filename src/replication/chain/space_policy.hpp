@@ -17,7 +17,7 @@ namespace artillery::replication {
 ///
 /// The head keeps the uncommitted writes within a quarter of the least room, and answers `busy` above that. A node
 /// joins if it would have one margin and an eighth of the data as room. If the tail is tight itself, or the chain is
-/// below `replicas_min`, it is enough that the data fits.
+/// below `replicas_min`, it is enough that the data fits, unless that is a new copy on a shared disk.
 class space_policy {
 public:
   void begin_epoch(const placement& place) noexcept;
@@ -60,6 +60,7 @@ private:
   std::optional<time_point> measures_at_;
   space_demand demand_;          // of the last tail that answered
   bool was_spared_ = false;      // since this node was last a replica, a tail has had ample space
+  bool had_copy_ = false;        // before it began to learn; a checkpoint erases it
   bool has_overflowed_ = false;  // the records that this learner lacks do not fit behind its log
 };
 

@@ -36,7 +36,7 @@ bool chain_restart::is_proven_damaged(const welcome& peer, const authority_clien
 }
 
 std::optional<view> chain_restart::stand_alone(const authority_client& authority, const replica_step& step) {
-  const auto due = stands_alone_at(authority, step.place);
+  const auto due = stands_alone_at(authority, step.place, step.config);
   if (!due || step.now < *due) return std::nullopt;
   election_.postpone(step.now + step.config.failed_after);
   auto next = alone(step.place.view(), {step.place.self(), step.place.listens_at()});
@@ -44,8 +44,9 @@ std::optional<view> chain_restart::stand_alone(const authority_client& authority
   return next;
 }
 
-std::optional<time_point> chain_restart::stands_alone_at(const authority_client& authority,
-                                                         const placement& place) const noexcept {
+std::optional<time_point> chain_restart::stands_alone_at(const authority_client& authority, const placement& place,
+                                                         const replica_config& config) const noexcept {
+  if (config.awaits_comparison && !is_copy_confirmed_) return std::nullopt;
   const bool is_listed = place.is_passive() &&
                          (place.is_listed_as_replica() || mutant(mutation::reopens_when_dropped)) &&
                          place.view().epoch != 0;
@@ -102,7 +103,7 @@ std::optional<view> chain_restart::begin_again(const placement& place, bool has_
 void chain_restart::hash(detail::state_hash& into, time_point now, hash_scope scope) const {
   into.add(replica_answered_at_, now).add(unanswered_.size());
   if (!scope.disks) return;
-  into.add(alone_epoch_);
+  into.add(alone_epoch_).add(is_copy_confirmed_);
   election_.hash(into, now);
 }
 

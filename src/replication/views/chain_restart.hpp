@@ -37,10 +37,12 @@ public:
   /// Whether another replica's answer shows that this one has lost committed records, and so must begin anew.
   [[nodiscard]] bool is_proven_damaged(const welcome& peer, const authority_client& authority,
                                        const placement& place) const;
+  /// No running node has a committed record that this replica lacks: see `replica_config::awaits_comparison`.
+  void confirm_copy() noexcept { is_copy_confirmed_ = true; }
   /// Returns the view of this replica alone, when it is time to propose it.
   [[nodiscard]] std::optional<view> stand_alone(const authority_client& authority, const replica_step& step);
-  [[nodiscard]] std::optional<time_point> stands_alone_at(const authority_client& authority,
-                                                          const placement& place) const noexcept;
+  [[nodiscard]] std::optional<time_point> stands_alone_at(const authority_client& authority, const placement& place,
+                                                          const replica_config& config) const noexcept;
 
   // --- a requested restart ---
 
@@ -65,6 +67,7 @@ public:
 private:
   restart_election election_;
   std::uint64_t alone_epoch_ = 0;
+  bool is_copy_confirmed_ = false;
   std::optional<time_point> replica_answered_at_;  // when a replica of the view last answered
   std::vector<endpoint> unanswered_;  // replicas of the view that did not answer since a restart was requested
 };

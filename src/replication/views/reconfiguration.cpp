@@ -73,6 +73,7 @@ bool reconfiguration::request(request_id id, const view_change& what, std::optio
   }
   const bool is_of_view = what.epoch != 0 && !mutant(mutation::restarts_any_view);
   changes_.push_back({id, what, deadline, step.now, is_of_view ? what.epoch : step.place.view().epoch});
+  if (what.what == view_change::kind::add) requested_learner_ = what.node;
   if (what.what == view_change::kind::repair) {
     next_look_ = step.now;
     repair_.forgive();
@@ -139,6 +140,7 @@ void reconfiguration::begin_epoch(const view& before, const replica_step& step) 
     if (!is_short || !found.voters.empty()) repair_.reserve_places(former, step.now + 3 * step.config.failed_after);
   }
   was_passive_ = step.place.is_passive();
+  if (!includes_node(step.place.view().learners, requested_learner_)) requested_learner_ = {};
   repair_.followed(before, step.place.view(), step.now);
   repair_.set_short(!are_enough_copies(step.place.view().replicas.size(), step.config));
 }
@@ -167,8 +169,9 @@ std::optional<view> reconfiguration::repair_step(std::vector<replica_id> failed,
   const bool is_trimming = settings.is_trimming(step.place);
   if (is_trimming) seen.required = settings.size().keep;
   for (const learner_feed& feed : feeds) {
-    const bool is_surplus =
-        is_trimming && !seen.needs_replacement && std::ranges::count(seen.required, feed.id.node) == 0;
+    // A requested learner may be the successor of a leaving replica, for whose exit the shrink waits.
+    const bool is_wanted = std::ranges::count(seen.required, feed.id.node) != 0 || feed.id.node == requested_learner_;
+    const bool is_surplus = is_trimming && !seen.needs_replacement && !is_wanted;
     const bool is_in_the_way = (learner_feeds::seems_unreachable(feed, links, step) || feed.stays_slow) &&
                                is_wanted_by_others(feed, joins, step);
     const bool is_away = feed.stream == 0 && feed.since + step.config.failed_after <= step.now;
@@ -204,7 +207,7 @@ std::optional<time_point> reconfiguration::next_deadline(const placement& place)
 
 void reconfiguration::hash(detail::state_hash& into, time_point now) const {
   into.add(changes_.size()).add(next_look_, now);
-  into.add(was_passive_);
+  into.add(was_passive_).add(requested_learner_);
   repair_.hash(into, now);
 }
 

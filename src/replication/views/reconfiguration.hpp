@@ -74,6 +74,7 @@ private:
 
   std::vector<asked_change> changes_;  // oldest first
   bool was_passive_ = false;           // at the start of this epoch
+  node_id requested_learner_;          // of the last `view_change::add`
   repair repair_;
   time_point next_look_{};  // when to check again whether another view is needed
 };

@@ -61,8 +61,13 @@ room operations_with_mutants() {
   using chain = artillery::replication::mutation;
   using members = artillery::membership::mutation;
   using log = artillery::replication::machines::log_mutation;
-  add(artillery::detail::node_mutation_names, std::set{node::leaves_with_last_copy, node::never_replaces_voter});
-  add(artillery::chains::chains_mutation_names, std::set{shards::leaves_last_copy});
+  add(artillery::detail::node_mutation_names,
+      std::set{node::leaves_with_last_copy, node::never_replaces_voter, node::forgets_silent_nodes,
+               node::keeps_one_copy, node::bare_voter_goes, node::votes_wait_for_copy, node::ignores_nomination,
+               node::recovers_past_silence, node::restarts_uncompared, node::forgets_twin,
+               node::skips_root_confirmation});
+  add(artillery::chains::chains_mutation_names, std::set{shards::leaves_last_copy, shards::forgives_crash_loop,
+                                                         shards::plans_without_room, shards::settles_with_kept_copy});
   add(artillery::replication::mutation_names, std::set{chain::no_lease_check, chain::unknown_said_as_failed});
   add(artillery::membership::mutation_names,
       std::set{members::no_deduplication, members::no_message_deduplication, members::notices_suffice});

@@ -39,6 +39,9 @@ void chain_modules::start_replica(const chains::action::start_replica& what) {
   callers.on_read = [this](replication::request_id call, std::error_code error, const replication::read_result& read) {
     end_call(call, {.error = error, .read = read});
   };
+  callers.on_change = [this](replication::request_id call, std::error_code error) {
+    post([this, call, error] { notify_.change_ended(call, error); });
+  };
   callers.on_event = [this](const replication::event& event) { post([this, event] { on_event(event); }); };
   const auto ask = [this](const replication::authority_question& question) {
     post([this, question, who = replica_->core().self()] { notify_.ask(who, question); });

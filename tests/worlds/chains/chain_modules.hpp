@@ -20,6 +20,7 @@ public:
   struct handlers {
     std::function<void(const replication::replica_id& who, const replication::authority_question&)> ask;
     std::function<void()> changed;
+    std::function<void(replication::request_id, std::error_code)> change_ended;
   };
 
   chain_modules(world& where, node_cluster& cluster, machine& on, std::size_t chain, detail::random random,

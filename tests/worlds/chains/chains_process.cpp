@@ -30,7 +30,13 @@ chains_process::chains_process(const chains_site& site, machine& on, detail::ran
     : site_{site}, machine_{on}, modules_{on.process->modules()}, core_{core_of(site.config, on, random.fork("core"))} {
   for (std::size_t i = 0; i < site.config.count; ++i) {
     chain_modules::handlers notify{.ask = [this, i](const auto& who, const auto& what) { ask(i, who, what); },
-                                   .changed = [this] { update_soon(); }};
+                                   .changed = [this] { update_soon(); },
+                                   .change_ended =
+                                       [this](chains::call_id call, std::error_code error) {
+                                         if (call <= last_call_) return;  // the core has not asked for the outcome
+                                         core_.on_changed(call, error);
+                                         update_soon();
+                                       }};
     chains_.emplace_back(site.world, site.cluster, on, i, detail::random{random.next()}, std::move(notify));
   }
   update_soon();
@@ -49,13 +55,17 @@ void chains_process::on_member(const membership::event& what) {
   update_soon();
 }
 
-void chains_process::leave(const leave_options& how, std::function<void()> done) {
-  is_leaving_ = true;
-  calls_.emplace(++last_call_, [done = std::move(done)](const chains::call_result& result) {
-    if (!result.error) done();
-  });
-  core_.leave(last_call_, how, modules_.now());
+void chains_process::leave(const std::optional<detail::leave_notice>& notice) {
+  is_leaving_ = is_leaving_ || notice.has_value();
+  core_.leave(notice);
   update_soon();
+}
+
+void chains_process::call(const detail::action::call_shards& asked) {
+  begin(asked.what, [this, call = asked.call](const chains::call_result& result) {
+    machine_.process->with_core(
+        [&](detail::node_core& node, auto) { node.on_shards_result(chains::as_node_result(call, result)); });
+  });
 }
 
 void chains_process::begin(const chains::operator_calls::request& asked, result_handler done) {
@@ -222,9 +232,10 @@ void chains_process::perform(const chains::action::retire& what) {
 void chains_process::perform(const chains::action::change_view& what) {
   if (what.what.what == replication::view_change::kind::withdraw && !is_leaving_)
     site_.checks.on_withdrawal(machine_, replica(what.chain)->core().in_force(), core_.table().wanted_of(what.chain));
-  chains_[what.chain].with_replica([what, id = ++last_call_](replication::core& own, const auto& step) {
-    own.change(id, what.what, step.now + what.timeout, step);
-  });
+  chains_[what.chain].with_replica(
+      [what, id = what.call != 0 ? what.call : ++last_call_](replication::core& own, const auto& step) {
+        own.change(id, what.what, step.now + what.timeout, step);
+      });
 }
 
 void chains_process::perform(const chains::action::hint& what) {
@@ -242,6 +253,10 @@ void chains_process::perform(const chains::action::move_replicas& what) {
 
 void chains_process::perform(const chains::action::set_tag& what) {
   machine_.process->set_chains_tag(what.rest);
+}
+
+void chains_process::perform(const chains::action::report_departure& what) {
+  machine_.process->with_core([&](detail::node_core& node, auto) { node.on_departure(what.what); });
 }
 
 void chains_process::perform(const chains::action::ask_members& what) {

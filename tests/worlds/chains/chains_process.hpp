@@ -32,7 +32,8 @@ public:
   [[nodiscard]] static chains_process& of(const machine& at);
 
   void on_member(const membership::event& what) override;
-  void leave(const leave_options& how, std::function<void()> done) override;
+  void leave(const std::optional<detail::leave_notice>& notice) override;
+  void call(const detail::action::call_shards& asked) override;
   [[nodiscard]] detail::data_chains_health health() const override { return core_.health(modules_.now()); }
   [[nodiscard]] std::vector<node_id> drained() const override { return core_.drained(); }
   [[nodiscard]] const replica_program* replica(std::size_t chain) const override { return chains_[chain].replica(); }
@@ -86,6 +87,7 @@ private:
   void perform(const chains::action::move_replicas& what);
   void perform(const chains::action::set_route& what) { chains_[what.chain].set_route(what); }
   void perform(const chains::action::set_tag& what);
+  void perform(const chains::action::report_departure& what);
   void perform(const chains::action::ask_members& what);
   void perform(const chains::action::answer_query& what);
 

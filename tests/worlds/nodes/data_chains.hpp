@@ -14,8 +14,8 @@ public:
   virtual ~data_chains() = default;
 
   virtual void on_member(const membership::event& what) = 0;
-  /// `done` follows if the node may leave.
-  virtual void leave(const leave_options& how, std::function<void()> done) = 0;
+  virtual void leave(const std::optional<detail::leave_notice>& notice) = 0;
+  virtual void call(const detail::action::call_shards& asked) = 0;
   [[nodiscard]] virtual detail::data_chains_health health() const = 0;
   [[nodiscard]] virtual std::vector<node_id> drained() const = 0;
   /// Null unless it runs.

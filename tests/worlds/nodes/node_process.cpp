@@ -198,11 +198,9 @@ detail::call_id node_process::expect_result(result_handler done) {
 }
 
 void node_process::leave(const leave_options& how) {
-  const auto leave_cluster = [this, how] {
-    core_.leave(++last_call_, {}, how, modules_.now());
-    update_soon();
-  };
-  chains_ == nullptr ? leave_cluster() : chains_->leave(how, leave_cluster);
+  has_begun_leave_ = true;
+  core_.leave(++last_call_, {}, how, modules_.now());
+  update_soon();
 }
 
 void node_process::survey(result_handler done) {
@@ -276,8 +274,8 @@ void node_process::perform(const action::send_message& what) {
 }
 
 void node_process::perform(const action::ask_members& what) {
-  modules_.with_membership([this, what, id = modules_.expect_reply(reply_to(what.reply))](membership::core& cluster,
-                                                                                          time_point now, auto& out) {
+  const std::uint64_t id = modules_.expect_reply(reply_to(what.reply), what.reports_each);
+  modules_.with_membership([this, what, id](membership::core& cluster, time_point now, auto& out) {
     membership::query_options options;
     options.members = what.members;
     options.timeout = what.timeout;
@@ -286,7 +284,7 @@ void node_process::perform(const action::ask_members& what) {
 }
 
 void node_process::perform(const action::answer_query& what) {
-  const bool is_cut = machine_.speaks_0_4 && what.asked.payload.text() == detail::peer_survey::question;
+  const bool is_cut = machine_.speaks_0_4 && what.asked.payload.text() == detail::survey_question::report;
   const bytes payload = is_cut ? bytes{report_of_0_4(what.payload.text())} : what.payload;
   modules_.with_membership([asked = what.asked, payload](membership::core& cluster, time_point now, auto& out) {
     static_cast<void>(cluster.answer(asked.origin, asked.number, payload, now, out));

@@ -42,6 +42,7 @@ public:
   [[nodiscard]] health_report health() const;
   /// Returns the genesis of the chain that the node's register knows; 0: none.
   [[nodiscard]] std::uint64_t chain() const { return modules_.facts().votes.genesis; }
+  [[nodiscard]] bool has_begun_leave() const noexcept { return has_begun_leave_; }
   [[nodiscard]] simulated_modules& modules() noexcept { return modules_; }
   [[nodiscard]] time_point started_at() const noexcept { return started_at_; }
   [[nodiscard]] time_point started_at(chain_choice chain) const {
@@ -116,6 +117,9 @@ private:
   void perform(const detail::action::want_replicas& what);
   void perform(const detail::action::serve_calls& /*what*/) { is_serving_ = true; }
   void perform(const detail::action::refuse_calls& what) { refuses_calls_ = what.refuses; }
+  void perform(const detail::action::store_twin& what) { machine_.directory.twin_at = what.at; }
+  void perform(const detail::action::call_shards& what) { chains_->call(what); }
+  void perform(const detail::action::leave_shards& what) { chains_->leave(what.notice); }
   // The simulated nodes have no keys, and UDP passes wherever TCP does.
   static void perform(const detail::action::use_key& /*what*/) {}
   static void perform(const detail::action::pass_vote& /*what*/) {}
@@ -131,6 +135,7 @@ private:
   std::unique_ptr<data_chains> chains_;
   bool is_update_posted_ = false;
   std::optional<time_point> timer_;  ///< earliest update that is scheduled
+  bool has_begun_leave_ = false;
   bool has_stopped_ = false;
   bool is_serving_ = false;
   bool refuses_calls_ = false;

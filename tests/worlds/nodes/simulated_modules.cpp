@@ -215,8 +215,8 @@ detail::node_facts simulated_modules::facts() const {
 
 // --- replies ---
 
-std::uint64_t simulated_modules::expect_reply(reply_handler done) {
-  replies_.emplace(++last_call_, open_call{std::move(done), {}});
+std::uint64_t simulated_modules::expect_reply(reply_handler done, bool reports_each) {
+  replies_.emplace(++last_call_, open_call{std::move(done), {}, reports_each});
   return last_call_;
 }
 
@@ -244,7 +244,12 @@ void simulated_modules::ended(std::size_t /*process*/, const membership::finishe
 void simulated_modules::came(std::size_t /*process*/, const membership::query_news& what, time_point /*now*/) {
   const auto* one = std::get_if<membership::answer>(&what.what);
   if (one == nullptr) return reply(what.call, {});
-  replies_.at(what.call).so_far.answers.emplace_back(one->from, one->payload.text());
+  open_call& open = replies_.at(what.call);
+  open.so_far.answers.emplace_back(one->from, one->payload.text());
+  if (open.reports_each)
+    post([done = open.done, last = open.so_far.answers.back()] {
+      done({.of = {}, .answers = {last}, .is_partial = true});
+    });
 }
 
 void simulated_modules::on_register(replication::quorum_core_event event) {

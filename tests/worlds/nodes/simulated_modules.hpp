@@ -71,7 +71,7 @@ public:
   [[nodiscard]] const client_program* client() const noexcept { return client_.get(); }
 
   /// Returns an id for a call of a module. `done` receives its result; its ticket is not set.
-  [[nodiscard]] std::uint64_t expect_reply(reply_handler done);
+  [[nodiscard]] std::uint64_t expect_reply(reply_handler done, bool reports_each = false);
   void reply(std::uint64_t call, std::error_code error, replication::view view = {});
   /// These have no id. The second one ends when the member has left.
   void expect_founding(reply_handler done) { founding_ = expect_reply(std::move(done)); }
@@ -126,6 +126,7 @@ private:
   struct open_call {
     reply_handler done;
     detail::node_reply so_far;
+    bool reports_each = false;  ///< see `action::ask_members`
   };
   std::uint64_t last_call_;  ///< above the ids of the replica's questions
   std::map<std::uint64_t, open_call> replies_;

@@ -107,6 +107,7 @@ void voter_checks::check_swap(const replication::member& gone, const std::vector
     if (2 * before >= from.size() && votes_in(zone_of(*at), next.voters) < before) return;
   }
   if (!detail::lists_node(next.replicas, gone.id.node)) return;  // a vote follows the replica
+  if (at != nullptr && (at->process == nullptr || at->process->has_begun_leave())) return;  // it moves before the data
   const auto known = voters_.find(gone.id);
   if (known != voters_.end() && known->second.overdue_at + swap_takes_max < world_.now())
     cluster_.checks().fail("G2: " + who + " is replaced, though it has a replica and was not absent for replace_after");

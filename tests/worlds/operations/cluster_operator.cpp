@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <chrono>
 
-#include "node/chain_lives.hpp"
-
 namespace artillery::sim::operations {
 
 using namespace std::chrono_literals;
@@ -75,7 +73,9 @@ void cluster_operator::signal(host_record& which, host_role next) {
   which.role = next;
   which.signalled_at = site_.now();
   site_.cluster.note("leaves", which.at);
-  which.at.process->leave(leave_options{duration::max()});  // as an agent does
+  // Half of the operators use `--restart` where they could.
+  const bool restarts = next == host_role::restarting && site_.random_for("restart flag").chance(1, 2);
+  which.at.process->leave(leave_options{duration::max()}.restart(restarts));  // as an agent does
 }
 
 /// For a host that is retiring, this is a fault: its successor may go away.
@@ -83,6 +83,7 @@ void cluster_operator::restart(host_record& which, time_point returns_at) {
   if (which.role != host_role::member || !which.is_awake()) return;
   which.down_until = std::max(which.down_until, returns_at);
   site_.note_fault();
+  site_.restarted_at = site_.now();
   signal(which, host_role::restarting);
 }
 
@@ -134,32 +135,19 @@ void cluster_operator::call_drain(host_record& which) {
     end_call(drains_[which.at.index]);
     if (which.at.directory.id == id) on_drain_ended(which, undoes, result.error);
   };
-  if (site_.plan.shards == 0) return at->at.process->drain(id, {.undo = undoes}, done);
-  using kind = chains::operator_calls::kind;
-  chains_process::of(at->at).begin(
-      {undoes ? kind::cancel_drain : kind::drain, at->at.process->modules().now() + 1min, id}, done);
+  at->at.process->drain(id, {.undo = undoes}, done);
 }
 
 void cluster_operator::on_drain_ended(host_record& which, bool undoes, std::error_code error) {
   if (which.role != (undoes ? host_role::undraining : host_role::draining)) return;
-  if (error == errc::last_copy || (undoes && !error)) which.role = undoes ? host_role::member : host_role::undraining;
+  if (error == errc::last_copy || error == errc::disk_full || (undoes && !error))
+    which.role = undoes ? host_role::member : host_role::undraining;
   if (!error && !undoes) which.role = host_role::drained;
 }
 
-/// "Call `async_wait_settled` before you stop the node." With shards, a driver sequences that call. So the operator
-/// waits until no view lists the node, as `artillery drain` does.
+/// "Call `async_wait_settled` before you stop the node."
 void cluster_operator::await_drain(host_record& which) {
   const node_id id = which.at.directory.id;
-  if (site_.plan.shards != 0) {
-    std::vector<chain_choice> chains = site_.data_chains();
-    chains.emplace_back();
-    const auto lists_it = [&](chain_choice each) {
-      const replication::view chain = site_.chosen_view(each);
-      return detail::lists_node(chain.replicas, id) || detail::lists_node(chain.voters, id);
-    };
-    if (std::ranges::none_of(chains, lists_it)) finish_drain(which);
-    return;
-  }
   host_record* const at = begin_call(drains_[which.at.index]);
   if (at == nullptr) return;
   at->at.process->with_core([](detail::node_core& core, detail::call_id call) { core.wait_settled(call, 1min); },
@@ -172,10 +160,7 @@ void cluster_operator::await_drain(host_record& which) {
 void cluster_operator::finish_drain(host_record& which) {
   site_.cluster.note("drained", which.at);
   which.role = host_role::unused;
-  destruction why{promise::drain};
-  const std::optional<destruction> loss = site_.permanent_loss();
-  if (site_.plan.shards != 0 && loss && !loss->allowed_by) why.observed.insert(circumstance::shard_lost);
-  site_.destroy_directory(which, why);
+  site_.destroy_directory(which, {promise::drain});
 }
 
 void cluster_operator::call_resize() {

@@ -15,16 +15,15 @@ bool has_copy(const host_record& at) {
   return at.at.directory.log != nullptr && at.at.directory.log->last().seq != 0;
 }
 
-/// The stall is so short that no host is reported as failed. Returns false if there is no other host.
-bool stall_other_host(const site& where, faults& injected, const host_record& caller, std::vector<host_record*> others,
+/// The stall is so short that no host is reported as failed.
+void stall_other_host(const site& where, faults& injected, const host_record& caller, std::vector<host_record*> others,
                       detail::random& random) {
   std::erase(others, &caller);
-  if (others.empty()) return false;
+  if (others.empty()) return;
   random.shuffle(others);
   if (random.chance(2, 3)) move_to_front(others, [](const host_record* each) { return has_copy(*each); });
   const step_kind kind = draw_from(random, where.plan.faults_in_recovery);
   injected.begin({.kind = kind, .length = draw_scale(random, 750ms, 3s)}, {others.front()});
-  return true;
 }
 
 /// Returns whether the node has taken a step.
@@ -37,8 +36,8 @@ bool call_recover(site& where, const host_record& at) {
   return !ended.error && ended.recovery.kind != artillery::recovery_kind::none;
 }
 
-void check_recovered_keys(site& where, key_clients& keys, host_record& at, const circumstances& observed) {
-  keys.on_recovered(at, observed);
+void check_recovered_keys(site& where, key_clients& keys, host_record& at) {
+  keys.on_recovered(at);
   const time_point until = where.now() + 5min;
   while (at.is_awake() && keys.read_back(at) && where.advance(1s)) {
     if (where.now() >= until)
@@ -61,26 +60,19 @@ void recover_cluster(site& where, clients& users, faults& injected) {
       if (!can_recover(*at)) continue;
       const std::vector<host_record*> running = where.hosts_where(can_recover);
       keys.on_recovery(running);
-      const time_point began_at = where.now();
-      circumstances observed;
-      if (has_faults && stall_other_host(where, injected, *at, running, random))
-        observed.insert(circumstance::holder_stalled);
+      if (has_faults) stall_other_host(where, injected, *at, running, random);
       if (!call_recover(where, *at)) {
         if (!where.advance(15s)) return;
         continue;
       }
       where.cluster.note("recoveries", at->at);
-      if (where.are_queries_exhausted_since(began_at)) observed.insert(circumstance::queries_exhausted);
       // With a log, a complete state machine counts for more than later keys.
-      if (!users.log) check_recovered_keys(where, keys, *at, observed);
+      if (!users.log) check_recovered_keys(where, keys, *at);
       return;
     }
   }
   if (users.log || !keys.has_keys() || std::ranges::any_of(where.hosts, &host_record::is_leaving)) return;
-  where.verdicts.breach(promise::fullest_copy, "all nodes refuse the recovery, although one has a copy",
-                        where.are_queries_exhausted_since(where.now() - 1min)
-                            ? circumstances{circumstance::queries_exhausted}
-                            : circumstances{});
+  where.verdicts.breach(promise::fullest_copy, "all nodes refuse the recovery, although one has a copy");
 }
 
 }  // namespace artillery::sim::operations

@@ -11,68 +11,8 @@ namespace {
 
 using enum circumstance;
 
-std::vector<expected_failure> failures_of_life_cycle() {
-  return {
-      {"queries_blind_life_cycle",
-       {promise::leave, promise::copies, promise::recovery, promise::fullest_copy},
-       queries_exhausted,
-       "The surveys of a node share their places with the application's queries, and count silence as an answer.",
-       10868},
-      {"leave_gives_up",
-       {promise::leave},
-       leave_timer_expired,
-       "A hidden timer ends the wait of a leaving node before its successor has the copy and the vote.",
-       10647},
-      {"leave_forgets_successor",
-       {promise::leave},
-       fault_during_leave,
-       "A leaving node takes a silent successor for none, and releases its copy or its vote.",
-       11707},
-      {"drain_ignores_kept_copy",
-       {promise::drain},
-       shard_lost,
-       "A drain counts only the shards that list a node, not the copy that it has kept of a lost shard.",
-       20156},
-      {"resize_blocks_leave",
-       {promise::recovery},
-       resize_during_leave,
-       "A shrinking chain drops each learner as surplus, and a leaving replica admits it again as its successor.",
-       11058},
-      {"copies_fill_disks",
-       {promise::room},
-       new_copies_on_disk,
-       "Drains and repairs put copies on disks that then have no room for writes.",
-       11009},
-      {"recovery_ignores_slow_node",
-       {promise::fullest_copy},
-       holder_stalled,
-       "A recovery asks once, and counts silence as the lack of a copy.",
-       10019},
-      {"reverted_disk_wins",
-       {promise::durability},
-       directory_reverted,
-       "The last replica of a chain restarts it without comparing its copy with those of the running nodes.",
-       10471},
-      {"twins_evict_each_other",
-       {promise::identity},
-       twin_running,
-       "The later process of a node always wins, and the loser does not remember that.",
-       10976},
-      {"crash_loop_is_not_replaced",
-       {promise::copies},
-       host_flaps,
-       "Each return of a node resets the time after which the planner replaces it.",
-       11898},
-  };
-}
-
 std::vector<expected_failure> failures_of_chains() {
   return {
-      {"busy_witness_stops_chain",
-       {promise::failover},
-       witness_busy,
-       "A witness drops the questions beyond its limit, so no accuser gets the equal answers that it waits for.",
-       1385855},
       {"damaged_replica_drops_intact_ones",
        {promise::recovery, promise::copies},
        last_copy_damaged,
@@ -146,7 +86,7 @@ std::vector<expected_failure> failures_of_membership() {
 const std::vector<expected_failure>& expected_failures() {
   static const std::vector<expected_failure> all = [] {
     std::vector<expected_failure> joined;
-    for (const auto& part : {failures_of_life_cycle(), failures_of_chains(), failures_of_membership()})
+    for (const auto& part : {failures_of_chains(), failures_of_membership()})
       joined.insert(joined.end(), part.begin(), part.end());
     return joined;
   }();

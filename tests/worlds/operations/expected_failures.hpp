@@ -11,23 +11,13 @@ namespace artillery::sim::operations {
 
 /// What the world has observed around a broken promise. It only selects the expected failure: no check depends on it.
 enum class circumstance : std::uint8_t {
-  fault_during_leave,   ///< a fault began between the signal and the exit
-  leave_timer_expired,  ///< the node stopped waiting for its successor
-  queries_exhausted,    ///< a node had reached a limit on queries
-  streams_exhausted,    ///< a node had reached the limit on accepted streams
-  witness_busy,         ///< a node had reached the limit on questions to a witness
-  last_copy_damaged,    ///< the only replica of a chain is one whose store was damaged
-  holder_stalled,       ///< a node with the lost write was briefly silent
-  directory_reverted,   ///< all hosts were running, and one of them with an older directory
-  shard_lost,           ///< a fault had destroyed all its replicas before the drain ended
-  resize_during_leave,
-  twin_running,
-  host_flaps,  ///< one host keeps crashing or pausing
+  queries_exhausted,  ///< a node had reached a limit on queries
+  streams_exhausted,  ///< a node had reached the limit on accepted streams
+  last_copy_damaged,  ///< the only replica of a chain is one whose store was damaged
   large_packets_lost,
   clock_stopped,
-  new_copies_on_disk,  ///< the disk would have had room without them
-  outcomes_unknown,    ///< most failed writes ended with `outcome_unknown`
-  address_changed,     ///< while both processes ran
+  outcomes_unknown,  ///< most failed writes ended with `outcome_unknown`
+  address_changed,   ///< while both processes ran
   receiver_firewalled,
   bulk_in_flight,  ///< larger messages to the same member were waiting
   first_events,    ///< the receiver has none of the sender's events from before the missing one

@@ -141,10 +141,8 @@ void key_clients::on_read(const open_call& call, const call_answer& answer) {
   if (recovered_ && (call.at != recovered_->at || call.began_at < recovered_->ended_at)) return;
   if (unread_) unread_->erase(call.key);
   if (recovered_ && !answer.read.value && acknowledged_.contains(call.key)) {
-    site_.verdicts.fatal_breach(
-        promise::fullest_copy,
-        call.at->name() + " has recovered the chain without " + call.key + ", which a running node had",
-        recovered_->observed);
+    site_.verdicts.fatal_breach(promise::fullest_copy, call.at->name() + " has recovered the chain without " +
+                                                           call.key + ", which a running node had");
   }
   if (answer.read.value) {
     write_state& source = writes_.at(std::stoull(std::string{answer.read.value->text().substr(0, 20)}));
@@ -177,8 +175,7 @@ void key_clients::on_stale(const open_call& call) {
   }
   if (site_.rollbacks.empty()) return site_.verdicts.fatal_breach(promise::linearizability, what);
   if (!is_overruled_by_reverted_disk(call.key)) return site_.verdicts.excuse(exemption::rolled_back);
-  site_.verdicts.fatal_breach(promise::durability, what + ", which a running node has",
-                              {circumstance::directory_reverted});
+  site_.verdicts.fatal_breach(promise::durability, what + ", which a running node has");
 }
 
 /// A rollback excuses a loss only if no node that has the key was running and connected to object.
@@ -198,8 +195,7 @@ void key_clients::on_full_disk() {
   if (had_old_shortage_at_ + 30s > site_.now()) return site_.verdicts.excuse(exemption::full_disks);
   if (site_.hosts_where([](const host_record& each) { return each.disk.is_short(true); }).empty()) return;
   site_.verdicts.breach(promise::room,
-                        "a write fails with disk_full, although each disk has room for its former replicas",
-                        {circumstance::new_copies_on_disk});
+                        "a write fails with disk_full, although each disk has room for its former replicas");
 }
 
 bool key_clients::serves(const host_record& at, time_point since) const {
@@ -217,10 +213,8 @@ void key_clients::on_destroyed(const destruction& why) {
   for (const host_record& each : site_.hosts) remove_durable_keys(each.at, chain_, lost);
   if (lost.empty()) return;
   if (why.allowed_by && site_.rollbacks.empty()) {
-    return site_.verdicts.fatal_breach(*why.allowed_by,
-                                       std::to_string(lost.size()) + " acknowledged keys, such as " + *lost.begin() +
-                                           ", are gone with a host that was released",
-                                       why.observed);
+    return site_.verdicts.fatal_breach(*why.allowed_by, std::to_string(lost.size()) + " acknowledged keys, such as " +
+                                                            *lost.begin() + ", are gone with a host that was released");
   }
   site_.verdicts.excuse(why.allowed_by ? exemption::rolled_back : exemption::last_disk_lost, lost.size());
   for (const std::string& each : lost) {

@@ -34,9 +34,7 @@ public:
   /// judged.
   void on_recovery(const std::vector<host_record*>& running);
   /// The reads at this host must find those keys from now on.
-  void on_recovered(host_record& at, const circumstances& observed) {
-    recovered_ = recovery{&at, site_.now(), observed};
-  }
+  void on_recovered(host_record& at) { recovered_ = recovery{&at, site_.now()}; }
 
   [[nodiscard]] chain_choice chain() const noexcept { return chain_; }
   /// Whether a strong read, a small write and a large write have succeeded at this host, each begun since then.
@@ -61,7 +59,6 @@ private:
   struct recovery {
     const host_record* at;
     time_point ended_at;
-    circumstances observed;
   };
 
   void tick();

@@ -27,6 +27,7 @@ public:
     });
     site_.repeat(1s, [this] {
       for (host_record& each : site_.hosts) each.disk.announce();
+      site_.check_votes();
       return true;
     });
   }

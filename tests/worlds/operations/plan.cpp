@@ -56,8 +56,6 @@ constexpr std::array lasting_kinds{step_kind::crash,      step_kind::partition, 
                                    step_kind::crash_loop, step_kind::stutter};
 
 bool applies_to(step_kind kind, layout of) noexcept {
-  // With shards, a driver sequences the calls of a resize, so no simulation can run them.
-  if (kind == step_kind::resize) return of != layout::shards;
   return of == layout::log || (kind != step_kind::machine_fails && kind != step_kind::entry_fails);
 }
 

@@ -4,7 +4,6 @@
 #include <chrono>
 
 #include "node/chain_lives.hpp"
-#include "node/knobs.hpp"
 #include "worlds/operations/disaster_recovery.hpp"
 
 namespace artillery::sim::operations {
@@ -88,7 +87,9 @@ std::optional<progress_checks::flaw> progress_checks::find_missing_copy() {
     return each.at.process != nullptr && detail::lists_node(voters, each.at.directory.id);
   };
   const std::size_t running = site_.hosts_where(votes).size();
-  if (running == operator_.size()) return std::nullopt;
+  // A root prefers three voters to two.
+  const bool is_larger_root = site_.plan.shards != 0 && operator_.size() == 2 && voters.size() == 3;
+  if (running == (is_larger_root ? 3 : operator_.size())) return std::nullopt;
   return flaw{promise::copies, std::to_string(running) + " running hosts vote" + instead};
 }
 
@@ -98,8 +99,7 @@ void progress_checks::on_no_progress(const flaw& found) {
   if (!site_.rollbacks.empty()) {
     results.excuse(exemption::rolled_back);
   } else if (loss && loss->allowed_by) {
-    results.breach(*loss->allowed_by, "the hosts that were released had a majority or all replicas, and " + found.text,
-                   loss->observed);
+    results.breach(*loss->allowed_by, "the hosts that were released had a majority or all replicas, and " + found.text);
   } else if (loss) {
     results.excuse(exemption::permanent_loss);
     // With shards, a driver sequences the calls of a recovery.
@@ -114,12 +114,6 @@ void progress_checks::on_no_progress(const flaw& found) {
 
 circumstances progress_checks::observe() const {
   circumstances observed;
-  if (site_.are_queries_exhausted_since(site_.now() - 1min)) observed.insert(circumstance::queries_exhausted);
-  if (operator_.is_resizing() && std::ranges::any_of(site_.hosts, &host_record::is_leaving))
-    observed.insert(circumstance::resize_during_leave);
-  if (lasting_ == step_kind::crash_loop || lasting_ == step_kind::stutter) observed.insert(circumstance::host_flaps);
-  if (site_.knobs.was_reached_since(detail::knobs::testimonies_max, site_.now() - 1min))
-    observed.insert(circumstance::witness_busy);
   for (const auto& [node, chain] : site_.damaged_stores) {
     const std::vector<replication::member> replicas = site_.chosen_view(chain).replicas;
     if (replicas.size() == 1 && detail::lists_node(replicas, node)) observed.insert(circumstance::last_copy_damaged);

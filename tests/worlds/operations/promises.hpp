@@ -15,7 +15,9 @@ enum class promise : std::uint8_t {
   linearizability,  ///< of writes, strong reads, entries and barriers
   refusal,          ///< a write that failed as "not applied" never appears
   leave,            ///< a host that has left may be destroyed
-  drain,            ///< so may a host that was drained
+  floor,            ///< without faults, it leaves two copies of three
+  votes,            ///< no vote waits for a copy
+  drain,            ///< a host that was drained may be destroyed
   fullest_copy,     ///< a recovery keeps what the running nodes have
   recovery,         ///< after the faults, all nodes serve, and the operator's calls end
   copies,           ///< each chain returns to its size

@@ -35,10 +35,6 @@ void call_node(const caller& user) {
     core.wait_settled(call, 1min);
     cancel_later(call);
   });
-  node.with_core([&](detail::node_core& core, detail::call_id call) {
-    core.confirm_size(call, user.where.plan.size, 1min);
-    cancel_later(call);
-  });
   node.with_core(
       [&](detail::node_core& core, auto) { core.set_tags({{"load", std::to_string(user.patience / 1ms)}}); });
 }

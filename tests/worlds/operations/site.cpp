@@ -4,9 +4,8 @@
 #include <chrono>
 #include <utility>
 
-#include "chains/knobs.hpp"
 #include "membership/knobs.hpp"
-#include "node/knobs.hpp"
+#include "node/chain_lives.hpp"
 
 namespace artillery::sim::operations {
 
@@ -138,6 +137,12 @@ void site::supervise() {
 /// The manual warns that `expect` empty nodes bootstrap a chain of their own if they do not reach the existing one.
 bool site::may_start(const host_record& which) {
   if (which.role == host_role::unused || which.down_until > now()) return false;
+  // Stands for `original_probe`.
+  const auto is_its_twin = [&](const host_record& each) {
+    return each.is_awake() && each.at.directory.id == which.at.directory.id &&
+           each.at.at(machine::port::membership) == which.at.directory.twin_at;
+  };
+  if (std::ranges::any_of(hosts, is_its_twin)) return false;
   if (knows_chain(which.at.directory) || chosen_view({}).epoch == 0) return true;
   const auto is_new = [](const host_record& each) {
     return each.at.process != nullptr && !knows_chain(each.at.directory);
@@ -152,23 +157,54 @@ void site::on_exit(host_record& which) {
   if (which.role == host_role::restarting) {
     which.role = host_role::member;
   } else if (which.role == host_role::retiring) {
-    destruction why{promise::leave};
-    const time_point since = which.signalled_at;
-    if (has_fault_since(since)) why.observed.insert(circumstance::fault_during_leave);
-    if (are_queries_exhausted_since(since)) why.observed.insert(circumstance::queries_exhausted);
-    if (knobs.was_reached_since(detail::knobs::successor_wait, since) ||
-        knobs.was_reached_since(chains::knobs::departure_wait, since))
-      why.observed.insert(circumstance::leave_timer_expired);
     which.role = host_role::unused;
+    const destruction why{promise_of_leave(which)};
+    const bool was_calm = why.allowed_by && !has_fault_since(which.signalled_at - 1min);
     destroy_directory(which, why);
+    if (was_calm) check_copies_left(which);
   } else {
     cluster.note("evictions", which.at);
     which.down_until = now() + 2s;  // as in the packaged service
     const bool has_twin = std::ranges::count(hosts, host_role::twin, &host_record::role) != 0;
     if (++evictions_ > evictions_max && has_twin)
-      verdicts.breach(promise::identity, which.name() + " and its twin keep evicting each other",
-                      {circumstance::twin_running});
+      verdicts.breach(promise::identity, which.name() + " and its twin keep evicting each other");
   }
+}
+
+/// A leave waits only for a node that stays, and cannot help a chain that a fault has destroyed. So the manual says
+/// that only a drain proves that a disk may go.
+std::optional<promise> site::promise_of_leave(const host_record& which) {
+  const std::optional<destruction> loss = permanent_loss();
+  if (restarted_at >= which.signalled_at || (loss && !loss->allowed_by)) return std::nullopt;
+  return promise::leave;
+}
+
+/// A full disk takes no second copy, and a resize changes the floor.
+void site::check_copies_left(const host_record& retired) {
+  if (plan.size < 3 || plan.has(step_kind::resize) || plan.percent_full.front() != 0 || !rollbacks.empty()) return;
+  for (const chain_choice chain : data_chains()) {
+    const std::vector<replication::member> replicas = chosen_view(chain).replicas;
+    const auto exists = [this](const replication::member& each) { return !destroyed_.contains(each.id.node); };
+    if (std::ranges::count_if(replicas, exists) < 2)
+      verdicts.breach(promise::floor, "the leave of " + retired.name() + " takes a chain down to one copy");
+  }
+}
+
+void site::check_votes() {
+  constexpr duration patience = 1min;  // for membership, and for pauses after failed hand-overs
+  const time_point since = now() - patience;
+  if (has_fault_since(since) || plan.has(step_kind::resize) || !rollbacks.empty() || permanent_loss()) return;
+  const replication::view chain = chosen_view({});
+  const auto is_long_gone = [&](const replication::member& each) {
+    return destroyed_.contains(each.id.node) && destroyed_.at(each.id.node).at < since;
+  };
+  const auto could_vote = [&](const host_record& each) {
+    return each.role == host_role::member && each.is_awake() && each.at.process->started_at() < since &&
+           !detail::lists_node(chain.voters, each.at.directory.id) &&
+           detail::lists_node(chain.learners, each.at.directory.id);
+  };
+  if (std::ranges::any_of(chain.voters, is_long_gone) && std::ranges::any_of(hosts, could_vote))
+    verdicts.breach(promise::votes, "the vote of a host that is gone waits for a copy");
 }
 
 /// A node that was killed during its leave has not left, so the operator repeats the signal after its start.
@@ -186,7 +222,7 @@ void site::destroy_directory(host_record& which, const destruction& why) {
   cluster.lose_directory(which.at);
   which.at.ailments = {};
   const auto has_it = [&former](const host_record& each) { return each.at.directory.id == former; };
-  if (hosts_where(has_it).empty()) destroyed_.emplace(former, destruction{why.allowed_by, why.observed, now()});
+  if (hosts_where(has_it).empty()) destroyed_.emplace(former, destruction{why.allowed_by, now()});
   on_destroyed(why);
 }
 
@@ -195,6 +231,7 @@ void site::put_directory(host_record& which, const simulated_directory& image) {
   cluster.put_back(which.at, image);
   if (const auto& log = which.at.directory.log) which.at.place_on_disk({}, *log);
   for (const auto& [chain, folder] : which.at.directory.chains) which.at.place_on_disk(chain, *folder.log);
+  evictions_ = 0;
   rollbacks.push_back(std::max(now(), which.down_until));
 }
 
@@ -208,10 +245,8 @@ std::optional<destruction> site::loss_among(const std::vector<replication::membe
     if (const auto found = destroyed_.find(each.id.node); found != destroyed_.end()) gone.push_back(found->second);
   }
   if (gone.empty() || nodes.size() - gone.size() >= needed) return std::nullopt;
-  destruction cause =
-      *std::ranges::max_element(gone, {}, [](const destruction& each) { return std::pair{!each.allowed_by, each.at}; });
-  for (const destruction& each : gone) cause.observed.insert(each.observed.begin(), each.observed.end());
-  return cause;
+  return *std::ranges::max_element(gone, {},
+                                   [](const destruction& each) { return std::pair{!each.allowed_by, each.at}; });
 }
 
 std::optional<destruction> site::permanent_loss() {

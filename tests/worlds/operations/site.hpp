@@ -61,8 +61,7 @@ void move_to_front(std::vector<host_record*>& hosts, const std::function<bool(co
 /// Why a directory no longer exists.
 struct destruction {
   std::optional<promise> allowed_by;  ///< none: a fault has destroyed it
-  circumstances observed{};
-  time_point at{};  ///< set by `site::destroy_directory`
+  time_point at{};                    ///< set by `site::destroy_directory`
 };
 
 /// The hosts of a run with their supervisors, and the ground truth that the checks use.
@@ -106,6 +105,7 @@ public:
   [[nodiscard]] bool has_fault_since(time_point since) const noexcept { return faults_until_ >= since; }
   /// Returns why a majority or all replicas of a chain no longer exist, if that is so.
   [[nodiscard]] std::optional<destruction> permanent_loss();
+  void check_votes();
   [[nodiscard]] bool are_queries_exhausted_since(time_point since) const;
 
   const operations::plan& plan;
@@ -119,10 +119,13 @@ public:
   std::vector<time_point> rollbacks;  ///< when an older directory or a copy began to run
   std::vector<std::pair<node_id, chain_choice>> damaged_stores;
   time_point clock_stopped_until{};
+  time_point restarted_at{};  ///< when a host that will return last got its signal
 
 private:
   void add_shards();
   void on_exit(host_record& which);
+  [[nodiscard]] std::optional<promise> promise_of_leave(const host_record& which);
+  void check_copies_left(const host_record& retired);
   [[nodiscard]] bool may_start(const host_record& which);
   [[nodiscard]] std::optional<destruction> loss_among(const std::vector<replication::member>& nodes,
                                                       std::size_t needed) const;

@@ -110,7 +110,7 @@ private:
   void publish_page();
   void wait_for_signal();
   void reload();
-  void leave(std::string reason, bool force);
+  void leave(std::string reason, const artillery::leave_options& how);
   void discard_events();
   void on_event(const admin::served_node& at, const artillery::node_event& event, const admin::report& made);
   void report_ready(const admin::served_node& at);
@@ -228,7 +228,7 @@ void agent_process::wait_for_signal() {
       result_ = exit_code::failed;
       return io_.stop();
     }
-    if (!leaving_) leave({}, false);
+    if (!leaving_) leave({}, artillery::leave_options{artillery::duration::max()});
     wait_for_signal();
   });
 }
@@ -240,7 +240,7 @@ void agent_process::reload() {
 }
 
 /// Makes the node leave. It runs until another node has a copy of its data; its log says what it waits for.
-void agent_process::leave(std::string reason, bool force) {
+void agent_process::leave(std::string reason, const artillery::leave_options& how) {
   if (!std::exchange(leaving_, true)) {
     leave_hint_timer_.expires_after(leave_hint_after);
     leave_hint_timer_.async_wait([this](std::error_code error) {
@@ -249,7 +249,6 @@ void agent_process::leave(std::string reason, bool force) {
           "artillery: a second SIGINT or SIGTERM, or `artillery leave --force`, ends the agent at once\n");
     });
   }
-  const auto how = artillery::leave_options{artillery::duration::max()}.force(force);
   node_.async_leave(std::move(reason), how, [this](std::error_code error) {
     // The node had not started, so there is nothing to leave. After any other error it continues to leave.
     if (error == artillery::errc::not_running) io_.stop();

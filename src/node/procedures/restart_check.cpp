@@ -1,0 +1,52 @@
+#include "node/procedures/restart_check.hpp"
+
+#include <algorithm>
+#include <vector>
+
+#include "node/life_cycle/copy_policy.hpp"
+#include "node/mutant.hpp"
+
+namespace artillery::detail {
+
+namespace {
+
+/// The view came from a majority of the voters, so these run. Membership may not have met them yet.
+bool has_heard_majority(const survey_result& peers, const replication::view& chain) {
+  const auto has_answered = [&](const replication::member& each) { return peers.answered.contains(each.id.node); };
+  return chain.voters.empty() || 2 * std::ranges::count_if(chain.voters, has_answered) > std::ssize(chain.voters);
+}
+
+}  // namespace
+
+void restart_check::update(node_step& step) {
+  const replication::replica_status& here = step.facts.replica;
+  const replication::view& chain = here.view;
+  if (!here.is_passive || !lists_node(chain.replicas, step.settings.id) || reached_ == stage::has_decided) return;
+  const auto decide = [&](replication::peer_hint verdict) {
+    reached_ = stage::has_decided;
+    step.act(action::hint{step.settings.id, verdict});
+  };
+  if (step.facts.is_private || mutant(node_mutation::restarts_uncompared))
+    return decide(replication::peer_hint::confirmed);
+  if (!remark_.empty()) step.pending.push_back(remark_);
+  auto peers = survey_.poll(step.lives.other_hosts(), step);
+  if (!peers) return;
+  const peer_report own = peers->answered.at(step.settings.id);
+  for (const auto& [who, other] : peers->answered) {
+    // The replica's election hears the other replicas of its view.
+    if (lists_node(chain.replicas, who) || !has_more_committed(other, own)) continue;
+    step.log(log_level::error,
+             step.lives.name_of(who) + " has committed records up to " + std::to_string(other.commit) +
+                 ", but the disk of this node ends at " + std::to_string(own.last.seq) +
+                 ": it was reverted or damaged. So the chain does not continue with this copy. If no "
+                 "other replica is left, run `artillery recover` at the node with the most complete one");
+    return decide(replication::peer_hint::failed);
+  }
+  std::erase_if(peers->silent, [&](const node_id& who) { return lists_node(chain.replicas, who); });
+  if (peers->silent.empty() && has_heard_majority(*peers, chain)) return decide(replication::peer_hint::confirmed);
+  remark_ = "this node compares its copy with that of " +
+            (peers->silent.empty() ? "a majority of the voters" : step.lives.names_of(peers->silent)) +
+            " before it restarts the chain";
+}
+
+}  // namespace artillery::detail
