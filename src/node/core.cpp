@@ -170,7 +170,7 @@ void node_core::set_tags(membership::tag_map tags) {
 }
 
 void node_core::leave(call_id call, std::string reason, const leave_options& how, time_point now) {
-  const bool cannot_return = how.restart() && settings_.has_replica() && !settings_.stores_objects;
+  const bool cannot_return = how.restart() && settings_.data == data_place::memory;
   cannot_return ? refused_leaves_.push_back(call) : leave_.begin(call, std::move(reason), how, now);
   needs_update_ = true;
 }

@@ -70,6 +70,13 @@ node_settings settings_of(const node_config& node) {
           .replace_voters = node.replace_voters};
 }
 
+node_settings core_settings_of(const node_config& given) {
+  node_settings settings = settings_of(own_chain_config_of(given));
+  const data_place of_host = settings_of(given).stores_objects ? data_place::disk : data_place::memory;
+  settings.data = given.expect == 0 ? data_place::nowhere : of_host;
+  return settings;
+}
+
 replication::view first_view_of(const node_settings& node, std::vector<replication::member> replicas) {
   replication::view first;
   first.chain = node.chain;

@@ -22,6 +22,8 @@ inline constexpr std::uint64_t chain_of_nodes = 1;
 /// With many chains, the options for objects apply to these, and not to the root. Returns the options of the root.
 [[nodiscard]] node_config own_chain_config_of(node_config node);
 [[nodiscard]] node_settings settings_of(const node_config& node);
+/// Takes the user's configuration instead of that of the node's own chain.
+[[nodiscard]] node_settings core_settings_of(const node_config& given);
 /// Returns the view with which these replicas found a chain.
 [[nodiscard]] replication::view first_view_of(const node_settings& node, std::vector<replication::member> replicas);
 

@@ -18,6 +18,9 @@
 
 namespace artillery::detail {
 
+/// Where a node keeps the user's data: in its own chain, or in shards.
+enum class data_place : std::uint8_t { nowhere, memory, disk };
+
 /// The part of a node's configuration that its core needs.
 struct node_settings {
   node_id id;
@@ -37,6 +40,7 @@ struct node_settings {
   bool needs_chain = true;
   duration replace_after = std::chrono::minutes{10};
   bool replace_voters = true;
+  data_place data = data_place::disk;  ///< set by `core_settings_of`
 
   /// Such a node also runs a `quorum_authority`. It need not be a voter of its chain.
   [[nodiscard]] bool has_replica() const noexcept { return expect != 0; }

@@ -127,7 +127,7 @@ void node_impl::come_up(std::optional<discovery::event> first_discovery) {
                  "directory " + modules_.directory->path() +
                      ": the file 'register/joined' cannot be read. This node bootstraps no chain. It "
                      "writes the file again when it has found its chain");
-  core_.emplace(settings_of(config), std::move(first_tags_), joined, facts, random{entropy()});
+  core_.emplace(core_settings_of(modules_.given), std::move(first_tags_), joined, facts, random{entropy()});
   {
     const std::lock_guard lock{mutex_};
     snapshot_.membership = membership_at;

@@ -12,6 +12,11 @@ namespace artillery::detail {
 
 namespace {
 
+/// No other node relies on a client, or on a private chain.
+bool needs_survey(const node_step& step) noexcept {
+  return step.settings.data != data_place::nowhere && !step.facts.is_private;
+}
+
 /// Returns the voters that have their votes, if votes can move. Otherwise waiting would not keep the majority.
 std::vector<node_id> movable_voters(const peer_reports& reports, const node_step& step) {
   const replication::view& chain = step.newest_view();
@@ -43,8 +48,7 @@ bool is_named_voter(const survey_result& peers, const node_step& step) {
 }  // namespace
 
 std::optional<leave_findings> leave_evidence::update(node_step& step) {
-  const bool has_peers = step.settings.has_replica() && (!step.facts.is_private || step.settings.chains != 0);
-  if (!has_peers) return leave_findings{{{{step.settings.id, own_report(step)}}}};
+  if (!needs_survey(step)) return leave_findings{{{{step.settings.id, own_report(step)}}}};
   if (step.settings.chains != 0) scope_ = scope::all_members;  // any member may hold a shard
   auto peers = survey_.update(nodes_to_ask(step), step);
   if (!peers || (scope_ == scope::widening && !survey_.is_current())) return std::nullopt;
@@ -67,7 +71,7 @@ std::optional<leave_findings> leave_evidence::update(node_step& step) {
 /// A view that was chosen after the question may have dropped a copy or a vote that the answers show.
 bool leave_evidence::confirm(node_step& step) {
   const std::uint64_t epoch = step.newest_view().epoch;
-  if (!step.settings.has_replica() || step.facts.is_private) return true;
+  if (!needs_survey(step)) return true;
   if (std::exchange(asked_in_, epoch) != epoch) survey_.ask_again(nodes_to_ask(step), step);
   return survey_.is_current();
 }

@@ -28,6 +28,12 @@ std::string report_of_0_4(std::string_view report) {
   return std::string{report.substr(0, report.size() - in.left())};
 }
 
+detail::node_settings settings_at(const machine& on) {
+  detail::node_settings settings = detail::core_settings_of(on.config);
+  settings.id = on.directory.id;
+  return settings;
+}
+
 }  // namespace
 
 node_process::node_process(world& where, node_hosts& hosts, machine& on, detail::random random, observer notify)
@@ -54,7 +60,7 @@ node_process::node_process(world& where, node_hosts& hosts, machine& on, detail:
                       core_.on_change();
                       update_soon();
                     }}},
-      settings_{detail::settings_of(modules_.config())},
+      settings_{settings_at(on)},
       core_{settings_, on.config.tags, {on.directory.genesis, {}}, modules_.facts(), random.fork("core")} {
   update_soon();
 }

@@ -59,7 +59,7 @@ void recover_cluster(site& where, clients& users, faults& injected) {
     for (host_record* at : order) {
       if (!can_recover(*at)) continue;
       const std::vector<host_record*> running = where.hosts_where(can_recover);
-      keys.on_recovery(running);
+      for (key_clients& each : users.keys) each.on_recovery(running);
       if (has_faults) stall_other_host(where, injected, *at, running, random);
       if (!call_recover(where, *at)) {
         if (!where.advance(15s)) return;
@@ -71,7 +71,10 @@ void recover_cluster(site& where, clients& users, faults& injected) {
       return;
     }
   }
-  if (users.log || !keys.has_keys() || std::ranges::any_of(where.hosts, &host_record::is_leaving)) return;
+  // A shard without any copy must first be drained from its lost nodes.
+  if (users.log || where.plan.shards != 0 || !keys.has_keys() ||
+      std::ranges::any_of(where.hosts, &host_record::is_leaving))
+    return;
   where.verdicts.breach(promise::fullest_copy, "all nodes refuse the recovery, although one has a copy");
 }
 

@@ -201,11 +201,11 @@ private:
     loss.at += lead;
   }
 
-  /// No further step would be of use after it. With shards, a driver sequences the calls of a recovery.
+  /// No further step would be of use after it.
   void draw_disaster(detail::random random, duration after) {
     step disaster{
         .kind = step_kind::lost_majority, .at = after + draw_scale(random, 100ms, 30s), .seed = random.next()};
-    const bool is_drawn = random.chance(1, 5) && plan_.layout != layout::shards && options_.has(fault_family::disk);
+    const bool is_drawn = random.chance(1, 5) && options_.has(fault_family::disk);
     draw_outage_around(disaster, is_drawn);
     add_step(disaster, is_drawn);
     if (!keeps(random.chance(3, 4))) return;

@@ -102,8 +102,7 @@ void progress_checks::on_no_progress(const flaw& found) {
     results.breach(*loss->allowed_by, "the hosts that were released had a majority or all replicas, and " + found.text);
   } else if (loss) {
     results.excuse(exemption::permanent_loss);
-    // With shards, a driver sequences the calls of a recovery.
-    if (site_.plan.shards == 0) recover_cluster(site_, clients_, faults_);
+    recover_cluster(site_, clients_, faults_);
   } else if (clients_.log && clients_.log->has_lost_last_machine()) {
     results.excuse(exemption::incomplete_log);
   } else {
