@@ -376,6 +376,7 @@ void log_core::tend_copy(const log_step& step) {
   digest_demand paced = digests_.demand();
   paced.meets_at = witnesses_.next_meeting();
   if (follower_requests_.wants_digest(applier_)) paced.is_requested = true;
+  if (follower_requests_.spares_writers(applier_)) paced.others_at = 0;
   if (pace_.released() < log_.end().index) paced.applies_to = std::min(paced.applies_to, pace_.released());
   applier_.flush(log_, step, paced);
   fitness_.judge_speed(applier_, follower_.newest(), peers_, chain_);

@@ -17,15 +17,19 @@ std::uint64_t key_of_copy(const machine_report& copy) noexcept {
   return detail::state_hash{}.add(copy.self.id.node).add(copy.copy_of.index).add(copy.copy_of.checksum).value();
 }
 
-/// Returns whether the newest common digest is equal; nothing if there is none. The initial digest does not count: a
-/// copy only passes it on.
-std::optional<bool> has_equal_digest(const applier& machine, const machine_report& other) noexcept {
-  std::optional<bool> is_equal;
+struct common_digest {
+  std::uint64_t index;
+  bool is_equal;
+};
+
+/// Returns the newest one. The initial digest does not count: a copy only passes it on.
+std::optional<common_digest> common_digest_of(const applier& machine, const machine_report& other) noexcept {
+  std::optional<common_digest> newest;
   for (const state_digest& mine : machine.digests()) {
     const auto theirs = std::ranges::find(other.digests, mine.index, &state_digest::index);
-    if (mine.index != 0 && theirs != other.digests.end()) is_equal = theirs->value == mine.value;
+    if (mine.index != 0 && theirs != other.digests.end()) newest = {mine.index, theirs->value == mine.value};
   }
-  return is_equal;
+  return newest;
 }
 
 }  // namespace
@@ -61,6 +65,9 @@ void witnesses::flush(const applier& machine, const follower& window, const peer
   };
   std::size_t equal_originals = 0;
   bool has_uncompared = false;
+  std::optional<std::uint64_t> compared_at;
+  bool has_compared_apart = false;
+  bool has_difference = false;
   duration cost = machine.digest_cost();
   bool blocks = machine.has_blocking_digest();
   peers.visit_others([&](const node_id& node, const machine_report& other, bool is_replica) {
@@ -68,10 +75,15 @@ void witnesses::flush(const applier& machine, const follower& window, const peer
     attend(other.meets_at);
     cost = std::max(cost, other.digest_cost());
     blocks = blocks || other.has_blocking_digest;
-    const std::optional<bool> is_equal = has_equal_digest(machine, other);
-    if (is_equal && (proposals_left_ != 0 || proposed_ != 0)) compared_.insert(node);
+    const auto common = common_digest_of(machine, other);
+    if (common && (proposals_left_ != 0 || proposed_ != 0)) compared_.insert(node);
     if (is_replica && other.can_apply && !compared_.contains(node)) has_uncompared = true;
-    if (is_equal != true) return;
+    if (!common) return;
+    if (is_replica && other.can_apply) {
+      has_compared_apart |= std::exchange(compared_at, common->index).value_or(common->index) != common->index;
+      has_difference |= !common->is_equal;
+    }
+    if (!common->is_equal) return;
     if (other.copy_of.index == 0) ++equal_originals;
     if (!counts(other)) remember(other, step);
   });
@@ -80,6 +92,8 @@ void witnesses::flush(const applier& machine, const follower& window, const peer
     copy_of_ = {};
     log.change(disk::confirm_copy{});
   }
+  // The donor learns that it differs from a third node only if both hash at the same index.
+  if (has_difference && has_compared_apart) has_uncompared = true;
   // A long digest that blocks would stop the reads at all nodes. It waits for the regular one.
   if (has_uncompared && copy_of_.index != 0 && (!blocks || cost < digest_schedule::long_digest))
     propose_meeting(machine, window.newest(), cost, step);

@@ -45,6 +45,13 @@ public:
              (each.second.may_block || !machine.has_blocking_digest());
     });
   }
+  /// Whether a digest that another replica has begun may be for a follower, and would delay the writers of this node.
+  [[nodiscard]] bool spares_writers(const applier& machine) const {
+    const auto is_put_off = [](const auto& each) {
+      return each.second.compares_from != machine_report::no_limit && !each.second.may_block;
+    };
+    return machine.has_blocking_digest() && std::ranges::any_of(requests_, is_put_off);
+  }
 
 private:
   static constexpr std::size_t requests_max = 1024;
