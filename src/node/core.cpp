@@ -76,8 +76,9 @@ void node_core::on_twin(const membership::conflict& twins, time_point now, node_
   if (twins.first.id != settings_.id || twins.second.id != settings_.id) return;
   const endpoint other = twins.first.at == own_address_ ? twins.second.at : twins.first.at;
   twins_.on_twin(settings_.id, other, now);
-  if (settings_.has_directory && !mutant(node_mutation::forgets_twin))
-    out.actions.emplace_back(action::store_twin{other});
+  if (!settings_.has_directory || mutant(node_mutation::forgets_twin)) return;
+  twins_.on_stored(now);
+  out.actions.emplace_back(action::store_twin{other});
 }
 
 void node_core::on_message(const membership::message& said, time_point now, node_output& out) {

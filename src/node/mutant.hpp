@@ -49,15 +49,16 @@ enum class node_mutation : std::uint8_t {
   joins_with_unsaved_writes,  ///< a node joins a successor although that loses writes
   forces_before_lineage,      ///< a node forces a chain before its directory records that
   settles_without_log,        ///< a replica counts as complete while its state machine catches up
-  forgets_silent_nodes,       ///< a call takes a node for gone that has answered it, and has then been declared failed
-  keeps_one_copy,             ///< a leave needs only one other copy in a chain of three
-  bare_voter_goes,            ///< a needed voter without a replica does not wait for the copies of others
-  votes_wait_for_copy,        ///< only a replica takes the vote of a node that leaves or is absent
-  ignores_nomination,         ///< a node leaves while the head makes it a voter
-  recovers_past_silence,      ///< a recovery takes a silent node for one without a copy
-  restarts_uncompared,        ///< the last replica restarts its chain without asking the other nodes
-  forgets_twin,               ///< a node does not store where another process has its id
-  skips_root_confirmation,    ///< a resize of shards does not check that the root has followed it
+  // `./dev sim operations` finds the following ones.
+  forgets_silent_nodes,     ///< a call takes a node for gone that has answered it, and has then been declared failed
+  keeps_one_copy,           ///< a leave needs only one other copy in a chain of three
+  bare_voter_goes,          ///< a needed voter without a replica does not wait for the copies of others
+  votes_wait_for_copy,      ///< only a replica takes the vote of a node that leaves or is absent
+  ignores_nomination,       ///< a node leaves while the head makes it a voter
+  recovers_past_silence,    ///< a recovery takes a silent node for one without a copy
+  restarts_uncompared,      ///< the last replica restarts its chain without asking the other nodes
+  forgets_twin,             ///< a node does not store where another process has its id
+  skips_root_confirmation,  ///< a resize of shards does not check that the root has followed it
 };
 
 inline constexpr std::size_t node_mutations = static_cast<std::size_t>(node_mutation::skips_root_confirmation) + 1;

@@ -175,6 +175,8 @@ struct force_from_copy {
 };
 /// See `quorum_authority::leave_register`.
 struct leave_register {};
+/// See `quorum_core::stop_voting`.
+struct stop_voting {};
 /// Writes to the node's directory that it is part of the chain with this genesis.
 struct store_genesis {
   std::uint64_t genesis;
@@ -235,7 +237,7 @@ struct want_replicas {
 
 /// Makes the next start ask at this address whether another process has the node's id: see `original_probe`.
 struct store_twin {
-  endpoint at;
+  endpoint at{};  ///< none: the own address again
 };
 
 // --- the shards ---
@@ -260,8 +262,8 @@ using node_action =
                  action::pass_vote, action::read_register, action::change_voter, action::force_register,
                  action::force_from_copy, action::store_genesis, action::start_client, action::move_client,
                  action::bind_client, action::drop_client, action::probe_chain, action::serve_calls,
-                 action::refuse_calls, action::leave_register, action::write_size, action::store_size,
-                 action::want_replicas, action::forget_view, action::rename_replica, action::resign,
+                 action::refuse_calls, action::leave_register, action::stop_voting, action::write_size,
+                 action::store_size, action::want_replicas, action::forget_view, action::rename_replica, action::resign,
                  action::store_lineage, action::store_twin, action::call_shards, action::leave_shards>;
 
 /// Completes a call of the user.

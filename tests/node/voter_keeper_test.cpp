@@ -139,16 +139,19 @@ TEST_CASE("a vote follows the replica at once", "[node][voters]") {
 TEST_CASE("a spare takes the vote of an absent node after it has answered its nomination", "[node][voters]") {
   voting_node a{"ab", "abc"};
   a.set("cef", member_state::failed);
+  a.member('d').tags.clear();
+  const bool has_directory = GENERATE(true, false);
   const auto answer = [&](bool stays) {
     node_reply reply{a.find<action::ask_members>()->reply};
-    const peer_report of_d{.can_host = stays, .is_sound = true, .keeps_vote = true, .voter_port = 7001};
+    const peer_report of_d{.can_host = stays, .is_sound = true, .keeps_vote = has_directory, .voter_port = 7001};
     reply.answers.emplace_back(id('d'), encode_peer_report(of_d).text());
     a.survey.on_reply(reply);
     return a.after(1ms);
   };
   CHECK(a.after(1s).empty());
   CHECK(answer(true).empty());
-  CHECK(a.nominee == id('d'));
+  CHECK(a.nominee == (has_directory ? id('d') : node_id{}));
+  if (!has_directory) return;
   CHECK(a.after(1ms).empty());
   const bool stays = GENERATE(true, false);
   CHECK(answer(stays) == (stays ? "abd" : ""));

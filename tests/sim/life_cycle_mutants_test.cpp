@@ -56,7 +56,7 @@ TEST_CASE("N3: votes follow replicas", "[life][mutants]") {
 
 TEST_CASE("N4: a leave keeps the data, the majority and the accepted writes", "[life][mutants]") {
   check_found(one_chain, life_episode::scale_in, node_mutation::leaves_with_last_copy, "N4");
-  check_found(one_chain, life_episode::scale_in, node_mutation::leaves_with_majority, "N4");
+  check_found(one_chain, life_episode::scale_in, node_mutation::leaves_with_majority, "majority");
   check_found(one_chain, life_episode::leaving_leader, node_mutation::leaves_as_leader, "N4");
   check_found(many_chains, life_episode::scale_in, chains::chains_mutation::leaves_last_copy, "N4");
 }

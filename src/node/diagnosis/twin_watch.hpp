@@ -17,6 +17,11 @@ public:
   /// The other process counts as gone if nothing was received from it for this long.
   static constexpr duration silence_max = std::chrono::seconds{15};
 
+  /// How long the directory names the other process instead of this one. A supervisor restarts that within this time.
+  static constexpr duration memory = std::chrono::minutes{15};
+
+  /// The directory names the other process from now on: see `action::store_twin`.
+  void on_stored(time_point now) noexcept { forgets_at_ = now + memory; }
   /// A process at this address uses the id. The address is none if it is not known.
   void on_twin(const node_id& id, const endpoint& other, time_point now) {
     if (!since_) since_ = now;
@@ -25,13 +30,20 @@ public:
       conflict_ = chain_conflict{chain_conflict::reason::node_id_in_use, {id}, explain_shared_id(id, other)};
   }
   void update(node_step& step) {
-    if (since_ && step.has_reached(last_ + silence_max)) *this = {};
+    if (since_ && step.has_reached(last_ + silence_max)) {
+      since_.reset();
+      conflict_.reset();
+    }
+    if (!forgets_at_ || !step.has_reached(*forgets_at_)) return;
+    forgets_at_.reset();
+    step.act(action::store_twin{});
   }
   [[nodiscard]] const std::optional<chain_conflict>& conflict() const noexcept { return conflict_; }
 
 private:
   std::optional<time_point> since_;
   time_point last_{};
+  std::optional<time_point> forgets_at_;
   std::optional<chain_conflict> conflict_;
 };
 

@@ -228,6 +228,10 @@ void action_runner::perform(action::force_from_copy& what) {
   modules_.authority->async_force_from_copy(what.copy, reply_with_register(what.reply));
 }
 
+void action_runner::perform(action::stop_voting& /*what*/) {
+  replication::embedding::stop_voting(*modules_.authority);
+}
+
 void action_runner::perform(action::leave_register& /*what*/) {
   modules_.authority->leave_register();
 }

@@ -61,6 +61,7 @@ private:
   void perform(action::force_register& what);
   void perform(action::force_from_copy& what);
   void perform(action::leave_register& what);
+  void perform(action::stop_voting& what);
   void perform(action::store_genesis& what);
   void perform(action::store_lineage& what);
   void perform(action::start_client& what);

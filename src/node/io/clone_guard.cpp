@@ -82,7 +82,8 @@ void clone_guard::store_address(const node_modules& modules, const endpoint& at)
 }
 
 void clone_guard::store_twin(const node_modules& modules, const endpoint& at) {
-  if (!modules.config.directory.empty() && std::exchange(twin_, at) != at) write(modules, {at});
+  if (!modules.config.directory.empty() && std::exchange(twin_, at) != at)
+    write(modules, {at.is_none() ? stored_ : at});
 }
 
 void clone_guard::write(const node_modules& modules, const stored_address& last) {

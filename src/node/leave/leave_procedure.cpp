@@ -30,6 +30,14 @@ bool do_votes_need_replicas(const leave_findings& found, const node_step& step) 
          std::ranges::all_of(found.verdict.successors, is_older);
 }
 
+/// Whether this node can give up its replica for that, without taking a copy from a chain that could get another one.
+bool can_free_vote(const release_verdict& verdict, const node_step& step) {
+  const replication::view& chain = step.newest_view();
+  const auto is_replica = [&](const node_id& who) { return lists_node(chain.replicas, who); };
+  const bool is_ready = chain.replicas.size() > step.size() || std::ranges::any_of(verdict.successors, is_replica);
+  return !step.is_chain_replica() || (is_ready && !verdict.holders.empty());
+}
+
 leave_notice notice_of(const leave_findings& found, const node_step& step) {
   leave_notice notice{.is_vote_needed = found.verdict.is_vote_needed,
                       .can_root_change = step.settings.has_own_chain && found.outlook == chain_outlook::can_change};
@@ -83,6 +91,7 @@ void leave_procedure::decide(request& own, node_step& step) {
   const auto found = own.manner == leave_manner::careful ? own.evidence.update(step) : leave_findings{};
   const auto shards = found ? ask_shards(own, *found, step) : std::nullopt;
   if (!found || !shards) return;
+  if (own.manner == leave_manner::careful) own.verdict = found->verdict;
   const leave_step here = next_leave_step(
       {own.manner, found->verdict, found->outlook, !step.settings.stores_objects, step.has_reached(own.until)});
   const leave_step next = std::max(here, shards->next);
@@ -105,8 +114,7 @@ void leave_procedure::decide(request& own, node_step& step) {
              "start it again. It was " +
                  remark);
   }
-  go(own, found->verdict,
-     joined_remarks(shards->next == leave_step::go ? shards->remark : "", describe_lack(found->verdict, step)), step);
+  go(own, shards->next == leave_step::go ? shards->remark : "", step);
 }
 
 /// Returns no value until the shards have judged these findings.
@@ -125,8 +133,7 @@ void leave_procedure::wait(request& own, leave_step next, const leave_findings& 
   own.reached = stage::waits;
   own.evidence.invalidate();
   const bool needs_replica = next == leave_step::wait_for_vote && do_votes_need_replicas(found, step);
-  const bool has_surplus = step.newest_view().replicas.size() > step.size() && !found.verdict.holders.empty();
-  if (needs_replica && (has_surplus || !step.is_chain_replica())) {
+  if (needs_replica && can_free_vote(found.verdict, step)) {
     if (own.place.resign(step)) static_cast<void>(own.place.retire(step));
     return;
   }
@@ -155,7 +162,8 @@ bool leave_procedure::withdraw(request& own, const leave_findings& found, node_s
 
 /// The others drop the replica when they learn that the node leaves. A retired replica then notifies the tail, which
 /// need not wait for its lease to end.
-void leave_procedure::go(request& own, const release_verdict& verdict, std::string lack, node_step& step) {
+void leave_procedure::go(request& own, const std::string& lack_of_shards, node_step& step) {
+  const release_verdict& verdict = own.verdict;
   ARTILLERY_INVARIANT(own.reached == stage::withdraws);
   warn_of_last_copy(verdict, step);
   own.reached = stage::goes;
@@ -168,7 +176,11 @@ void leave_procedure::go(request& own, const release_verdict& verdict, std::stri
     step.act(action::retire{});
     own.replica_until += expects_drop ? withdrawal::removal_wait_max : notice_wait;
   }
-  step.out.going = std::move(lack);
+  // With this vote, others could still choose a view without a copy that the verdict has counted. But a view that
+  // lists this replica must be able to drop it, and a vote that the majority needs serves until the end.
+  const bool has_verdict = own.manner == leave_manner::careful && step.facts.votes.votes && !step.facts.is_private;
+  if (has_verdict && !step.is_chain_replica() && !verdict.is_vote_needed) step.act(action::stop_voting{});
+  step.out.going = joined_remarks(lack_of_shards, describe_lack(verdict, step));
   step.act(action::leave_cluster{{ticket::owner::leave}, own.reason});
 }
 

@@ -50,6 +50,7 @@ private:
     time_point until{};  ///< the latest timeout of the calls
     stage reached = stage::asks;
     leave_evidence evidence;
+    release_verdict verdict;  ///< the last one, which a later force does not renew
     withdrawal place;
     std::optional<leave_notice> notice;  ///< the last one to the shards
     std::optional<departure_report> shards;
@@ -68,7 +69,7 @@ private:
                                                                   node_step& step);
   static void wait(request& own, leave_step next, const leave_findings& found, node_step& step);
   [[nodiscard]] static bool withdraw(request& own, const leave_findings& found, node_step& step);
-  static void go(request& own, const release_verdict& verdict, std::string lack, node_step& step);
+  static void go(request& own, const std::string& lack_of_shards, node_step& step);
   static void report_wait(request& own, std::string text, node_step& step);
   void stay(const std::string& remark, node_step& step);
   static void complete(request& own, std::error_code error, node_step& step);

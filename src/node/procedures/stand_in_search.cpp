@@ -18,7 +18,7 @@ std::vector<stand_in> stand_ins_among(const peer_reports& reports, const node_st
     const peer_report& report = found->second;
     const std::uint16_t port = report.voter_port.value_or(0);
     if (report.can_host && port != 0 && report.known.genesis == step.genesis)
-      all.push_back({{{each.id, 0}, each.at.with_port(port)}, report.is_sound});
+      all.push_back({{{each.id, 0}, each.at.with_port(port)}, report.is_sound, report.keeps_vote});
   }
   return all;
 }

@@ -1,7 +1,6 @@
 #include "node/procedures/voter_plan.hpp"
 
 #include <algorithm>
-#include <array>
 #include <tuple>
 #include <utility>
 
@@ -65,20 +64,25 @@ bool voter_plan::needs_stand_in() const {
          std::ranges::any_of(outgoing_, [&](const auto& each) { return takes_stand_in(each); });
 }
 
-/// A learner is better than a spare, since it will keep the vote. A blocked disk may not even take a vote.
-std::optional<planned_voters> voter_plan::next_with(const std::vector<stand_in>& offers) const {
-  std::array<voters, 3> by_rank;
-  for (const stand_in& each : offers)
-    by_rank.at(!each.is_sound ? 2 : lists_node(chain_.learners, each.voter.id.node) ? 0 : 1).push_back(each.voter);
-  // Otherwise a learner that cannot be reached would be tried for ever.
-  for (const bool has_failed : {false, true}) {
-    for (voters candidates : by_rank) {
-      if (!has_failed)
-        std::erase_if(candidates, [&](const auto& one) { return std::ranges::count(failed_, one.id.node) != 0; });
-      for (const outgoing_voter& each : outgoing_) {
-        if (auto next = takes_stand_in(each) ? swap(each, chain_.voters, candidates) : std::nullopt)
-          return describe(*std::move(next), step_.lives.name_of(each.node) + reason_to_leave(each.why));
-      }
+/// A node whose hand-over has failed comes last, or it would be tried for ever. A blocked disk may not even take a
+/// vote. A learner is better than a spare, since it will keep the vote.
+std::optional<planned_voters> voter_plan::next_with(std::vector<stand_in> offers) const {
+  std::ranges::sort(offers, {}, [this](const stand_in& each) {
+    const node_id& who = each.voter.id.node;
+    const auto recency = failed_.rend() - std::find(failed_.rbegin(), failed_.rend(), who);
+    return std::tuple{recency,
+                      !each.is_sound,
+                      !each.keeps_vote,
+                      !lists_node(chain_.learners, who),
+                      roll_.count_in(roll_.zone_of(who), chain_.voters),
+                      who};
+  });
+  for (const outgoing_voter& each : outgoing_) {
+    for (const stand_in& offer : offers) {
+      // A vote in memory would not survive the shutdown of which this leave may be the beginning.
+      if (!takes_stand_in(each) || (!offer.keeps_vote && step_.lives.keeps_vote(each.node))) continue;
+      if (auto next = swap(each, chain_.voters, {offer.voter}))
+        return describe(*std::move(next), step_.lives.name_of(each.node) + reason_to_leave(each.why));
     }
   }
   return std::nullopt;

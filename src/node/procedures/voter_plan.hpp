@@ -27,7 +27,9 @@ struct outgoing_voter {
 /// A learner or a spare that could vote.
 struct stand_in {
   replication::member voter;  ///< as in `voter_hand_over::to`
-  bool is_sound = true;       ///< see `peer_report`
+  // From its report, since a spare publishes no tag.
+  bool is_sound = true;
+  bool keeps_vote = true;
 };
 
 struct planned_voters {
@@ -48,7 +50,7 @@ public:
   /// Whether a voter leaves or is absent, so that even a node without a replica is better.
   [[nodiscard]] bool needs_stand_in() const;
   /// Returns the hand-over of such a vote to one of these nodes, which is the last of its voters.
-  [[nodiscard]] std::optional<planned_voters> next_with(const std::vector<stand_in>& offers) const;
+  [[nodiscard]] std::optional<planned_voters> next_with(std::vector<stand_in> offers) const;
   /// The most urgent one comes first.
   [[nodiscard]] const std::vector<outgoing_voter>& outgoing() const noexcept { return outgoing_; }
 

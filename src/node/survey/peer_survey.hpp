@@ -24,8 +24,8 @@ public:
 
   /// A node is silent if it has not answered a question within this time.
   static constexpr duration timeout = std::chrono::seconds{1};
-  /// No result is based on an older question, as after a pause of this process.
-  static constexpr duration age_max = 4 * timeout;
+  /// No result is based on an older question, as after a pause of this process. An older release may take five.
+  static constexpr duration age_max = 6 * timeout;
 
   void on_reply(node_reply reply) { replies_.push_back(std::move(reply)); }
 

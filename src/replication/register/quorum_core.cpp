@@ -319,7 +319,7 @@ void quorum_core::end_force(std::error_code error, forced_register begun, sink& 
 // --- inputs of the driver ---
 
 void quorum_core::receive(const connection& from, bytes_view datagram, time_point now, sink& out) {
-  if (is_exchanging()) return;
+  if (is_exchanging() || has_stopped_voting_) return;
   run(now, out, [&](register_collector& inner) { register_.receive(from, datagram, now, inner); });
 }
 

@@ -43,6 +43,8 @@ public:
   void follow_voters(const std::vector<voter_address>& voters, time_point now, sink& out);
   void locate_voters(const std::vector<voter_address>& places);
   void leave_register(sink& out);
+  /// Ignores all other processes from now on. The stored vote stays.
+  void stop_voting() noexcept { has_stopped_voting_ = true; }
 
   // --- calls ---
   /// Begins the founding, or joins the one in progress if that has the same view. Unless an error is returned, the
@@ -99,6 +101,7 @@ private:
   std::vector<member> places_;   // where nodes listen now; may include nodes that are no voters
   std::set<question_id> asked_;  // the caller's questions that wait for an answer
   std::optional<view> founding_;
+  bool has_stopped_voting_ = false;
   // At most one of these three is in progress.
   std::optional<voter_state> leaving_;  // the unused vote that is being written
   std::optional<force_procedure> forcing_;

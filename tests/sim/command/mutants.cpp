@@ -111,7 +111,7 @@ std::vector<room> rooms_with_mutants() {
       add_mutants<artillery::detail::node_mutation>(one, artillery::detail::node_mutation_names, any, [](auto which) {
         using enum artillery::detail::node_mutation;
         return which != relies_on_leaving_node && which != joins_with_unsaved_writes &&
-               which != shrink_drops_last_copy && which != shrinks_unconfirmed;
+               which != shrink_drops_last_copy && which != shrinks_unconfirmed && which < forgets_silent_nodes;
       });
       add_mutants<replication::machines::log_mutation>(
           one, replication::machines::log_mutation_names, any,
@@ -127,8 +127,10 @@ std::vector<room> rooms_with_mutants() {
           any);
     } else if (one.name == "chains") {
       add_mutants<artillery::chains::chains_mutation>(
-          one, artillery::chains::chains_mutation_names, any,
-          [](auto which) { return which != artillery::chains::chains_mutation::trusts_absent_stamp; });
+          one, artillery::chains::chains_mutation_names, any, [](auto which) {
+            using enum artillery::chains::chains_mutation;
+            return which != trusts_absent_stamp && which < forgives_crash_loop;
+          });
     } else if (one.name == "relays") {
       add_mutants<artillery::discovery::mutation>(
           one, artillery::discovery::mutation_names,

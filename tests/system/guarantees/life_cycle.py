@@ -2,8 +2,8 @@
 
 import time
 
-from harness import check, kill
-from scenarios import recover_by_advice, resize, scenario
+from harness import check, kill, run
+from scenarios import SMALL_DISK_MIB, recover_by_advice, resize, scenario
 
 
 def retire(cell, node):
@@ -134,3 +134,48 @@ def unstable_node_needed(cell):
     middle.kill()
     cell.wait_until("it is a replica", lambda: all(set(each) == {head, tail} for each in cell.chains(head)), 15)
     middle.start()
+
+
+@scenario
+def slow_retirement(cell):
+    """All hosts leave at once. The copy takes over a minute, and the network fails during it."""
+    old = cell.start()
+    new = [cell.add_host() for _ in range(3)]
+    for node in new:
+        node.limit_link("150kbit")
+    cell.cluster.start(*new)
+    cell.wait_until("all nodes are members", lambda: all(node.status()["members"] == 6 for node in cell.cluster))
+    cell.serves(*new)
+    for node in old:
+        node.run("leave", "--timeout", "1s", codes=[4])
+    for state, seconds in (("down", 10), ("up", 55)):
+        for node in new:
+            run("ip", "link", "set", node.link, state)
+        time.sleep(seconds)
+        cell.check_answers()  # no node has exited
+    for node in new:
+        node.limit_link(None)
+    for node in old:
+        node.wait()
+        node.wipe()
+    cell.operator.sees_health(follows_advice=True)
+
+
+@scenario
+def drain_without_room(cell):
+    """The only successor has a disk that is 70 % full, and too small for the data. No write may fail for that."""
+    first, *others = cell.start()
+    cell.write_blocks(first, mib=50)
+    successor = cell.add_host(SMALL_DISK_MIB)
+    successor.write_foreign_file(SMALL_DISK_MIB * 7 // 10)
+    successor.start()
+    cell.serves(successor)
+    with cell.load(others):
+        first.run("drain", "--timeout", "10s", codes=[1, 4])
+        cell.progresses()
+    check("disk" not in cell.ledger.last_error, f"a write has failed: {cell.ledger.last_error}")
+    successor.resize_disk(2048)
+    cell.wait_until("the drain succeeds",
+                    lambda: first.run("drain", "--timeout", "20s", codes=[0, 1, 4], timeout=30).returncode == 0, 120)
+    retire(cell, first)
+    cell.operator.sees_health(follows_advice=True)

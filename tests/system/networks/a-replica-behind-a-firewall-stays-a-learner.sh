@@ -18,6 +18,8 @@ end "$last"
 start 4
 is_named() { cat "$lab/n1.log" "$lab/n2.log" | grep -q 'does not accept connections at 10\.9\.0\.4:7947'; }
 within 60 is_named || wrong "no log names the blocked port"
+has_vote() { call chain status --name n1 | grep -q '^voters .*n4'; }
+within 60 has_vote || wrong "the vote of the lost machine does not move"
 epoch() { call chain status --name n1 | awk '$1 == "epoch" {print $2}'; }
 before=$(epoch)
 has_changed() { [ "$(epoch)" != "$before" ]; }

@@ -51,16 +51,12 @@ bool cluster_growth::resize(std::size_t copies, std::size_t root) {
   return await([&] { return wrong_copies(copies) + wrong_root(root); });
 }
 
-/// Takes the steps of `node::async_resize`.
 bool cluster_growth::try_resize(machine& at, std::size_t copies, std::size_t root) {
-  if (!chains_process::of(at).core().is_formed() || call(at, chains::operator_calls::kind::check_resize, copies).error)
-    return false;
-  if (has_root_) {
-    const auto error = std::make_shared<std::optional<std::error_code>>();
-    at.process->resize(root, {.timeout = 5s}, [error](const detail::call_result& result) { *error = result.error; });
-    if (!site_.world.run_until([&] { return error->has_value(); }, 10s) || **error) return false;
-  }
-  return !call(at, chains::operator_calls::kind::resize, copies).error;
+  if (!chains_process::of(at).core().is_formed()) return false;
+  const auto error = std::make_shared<std::optional<std::error_code>>();
+  at.process->resize(copies, {.timeout = 10s, .root = has_root_ ? root : 0},
+                     [error](const detail::call_result& result) { *error = result.error; });
+  return site_.world.run_until([&] { return error->has_value(); }, 15s) && !**error;
 }
 
 chains::call_result cluster_growth::call(machine& at, chains::operator_calls::kind what, std::size_t copies) {

@@ -421,6 +421,10 @@ void node_process::perform(const action::leave_register& /*what*/) {
   modules_.with_register([](quorum_core& voters, time_point, auto& out) { voters.leave_register(out); });
 }
 
+void node_process::perform(const action::stop_voting& /*what*/) {
+  modules_.with_register([](quorum_core& voters, time_point, auto&) { voters.stop_voting(); });
+}
+
 // --- actions: the client ---
 
 void node_process::perform(const action::start_client& what) {

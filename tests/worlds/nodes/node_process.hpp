@@ -105,6 +105,7 @@ private:
   void perform(const detail::action::force_register& what);
   void perform(const detail::action::force_from_copy& what);
   void perform(const detail::action::leave_register& what);
+  void perform(const detail::action::stop_voting& what);
   void perform(const detail::action::store_genesis& what);
   void perform(const detail::action::store_lineage& what);
   void perform(const detail::action::start_client& what);

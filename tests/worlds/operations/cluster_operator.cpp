@@ -61,6 +61,7 @@ std::size_t cluster_operator::staying() const {
 }
 
 bool cluster_operator::provide_hosts(std::size_t count) {
+  if (site_.plan.shards != 0 && count == 2) count = 3;  // the root of two copies has three voters
   while (staying() < count) {
     if (site_.take_host(host_role::member) == nullptr) return false;
   }

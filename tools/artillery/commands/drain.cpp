@@ -35,12 +35,13 @@ struct drain_progress {
   bool votes = false;
   bool holds_root = false;
   bool has_root = true;
-  bool moves_votes = false;    ///< false for agents up to 0.3
-  bool has_successor = false;  ///< another node can take its place in the root
-  std::string obstacle{};      ///< the agent's first remark, warning or pending change
+  bool moves_votes = false;     ///< false for agents up to 0.3
+  bool has_successor = false;   ///< another node can take its place in the root
+  bool has_lost_shard = false;  ///< the node may have kept the best copy that is left of it
+  std::string obstacle{};       ///< the agent's first remark, warning or pending change
 
   [[nodiscard]] bool is_finished() const noexcept {
-    return replicas == 0 && !((votes || holds_root) && moves_votes && has_successor);
+    return replicas == 0 && !has_lost_shard && !((votes || holds_root) && moves_votes && has_successor);
   }
 };
 
@@ -73,6 +74,7 @@ drain_progress ask_progress(control::client& agent, const std::string& id, const
   const char* place = found.votes ? "voters" : "replicas";
   found.has_successor =
       status.at("chain").value(place, json::array()).size() > status.value("root_size", std::size_t{0});
+  bool is_present = false;
   for (const json& node : chains.at("nodes")) {
     if (node.value("present", false) && !node.value("draining", false) &&
         !root_lists(status, place, field_text(node, "id")))
@@ -81,7 +83,11 @@ drain_progress ask_progress(control::client& agent, const std::string& id, const
     if (!field_text(node, "name").empty()) found.name = output::printable(field_text(node, "name"));
     found.replicas = node.value("replicas", std::uint64_t{0});
     found.is_draining = node.value("draining", false);
+    is_present = node.value("present", false);
   }
+  const json& shards = chains.at("chains");
+  const auto is_lost = [](const json& each) { return each.value("copies", std::uint64_t{1}) == 0; };
+  found.has_lost_shard = is_present && std::any_of(shards.begin(), shards.end(), is_lost);
   found.obstacle = field_text(chains, "remark");
   if (found.obstacle.empty() && !chains.at("warnings").empty())
     found.obstacle = chains.at("warnings").front().get<std::string>();
@@ -90,6 +96,8 @@ drain_progress ask_progress(control::client& agent, const std::string& id, const
 }
 
 std::string holding_text(const drain_progress& now) {
+  if (now.replicas == 0 && now.has_lost_shard)
+    return now.name + " may have the last copy of a shard that no replica serves";
   if (now.replicas == 0)
     return now.name + (!now.has_root ? " still votes"
                        : now.votes   ? " still votes in the root"

@@ -106,6 +106,12 @@ void leave_writes_to(const client& through, write_heir heir) {
   client_driver::of(through)->leave_writes_to(std::move(heir));
 }
 
+void stop_voting(const quorum_authority& decides) {
+  net::submit(quorum_driver::of(decides), [](quorum_driver& voter) {
+    voter.call([](quorum_core& core, time_point, quorum_core::sink&) { core.stop_voting(); });
+  });
+}
+
 void use_private_register(const quorum_authority& decides, const replica& own) {
   quorum_driver::of(decides)->keep_private();
   detail::replica_access::of(own)->use_private_register();

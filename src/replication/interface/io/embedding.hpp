@@ -118,6 +118,8 @@ void end_log(machines::log_port& port, std::error_code why);
 
 // --- a voter ---
 
+/// See `quorum_core::stop_voting`.
+void stop_voting(const quorum_authority& decides);
 /// Keeps the register in memory, without a port. See `core::use_private_register`. Call this before both run.
 void use_private_register(const quorum_authority& decides, const replica& own);
 /// Founds that register. `first` lists one replica and one voter.
