@@ -55,6 +55,7 @@ enum class node_mutation : std::uint8_t {
   bare_voter_goes,          ///< a needed voter without a replica does not wait for the copies of others
   votes_wait_for_copy,      ///< only a replica takes the vote of a node that leaves or is absent
   ignores_nomination,       ///< a node leaves while the head makes it a voter
+  waits_before_restart,     ///< a node that will return waits like one that will not
   recovers_past_silence,    ///< a recovery takes a silent node for one without a copy
   restarts_uncompared,      ///< the last replica restarts its chain without asking the other nodes
   forgets_twin,             ///< a node does not store where another process has its id

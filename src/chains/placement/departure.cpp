@@ -39,6 +39,9 @@ struct shard_evidence {
   const settings& own;
   disk_room room{table};
 
+  [[nodiscard]] std::size_t floor() const noexcept {
+    return detail::copies_floor(table.cluster.copies, own.replicas_min);
+  }
   [[nodiscard]] bool stays(const node_id& who) const {
     return notice.manner != detail::leave_manner::careful || std::ranges::count(notice.staying, who) != 0;
   }
@@ -59,7 +62,7 @@ struct shard_evidence {
     std::erase_if(peers.answered, [&](const auto& each) { return each.first != own.id && !stays(each.first); });
     for (auto& [who, report] : peers.answered)
       report.is_sound = report.is_sound && (report.epoch != 0 || has_room(who, chain));
-    detail::release_request asked{own.id, detail::copies_floor(table.cluster.copies, own.replicas_min)};
+    detail::release_request asked{own.id, floor()};
     asked.is_table_voter = notice.is_vote_needed;
     std::ranges::copy_if(notice.awaited, std::back_inserter(asked.newcomers),
                          [&](const node_id& who) { return may_offer(who); });
@@ -89,6 +92,8 @@ public:
       (verdict.is_last_copy ? lost_ : short_).push_back(std::to_string(chain));
     }
   }
+  /// The shard has dropped this node during its leave, and has too few copies now.
+  void add_dropped(std::size_t chain) { short_.push_back(std::to_string(chain)); }
 
   [[nodiscard]] std::string text(const shard_evidence& known) const {
     if (awaited_.empty()) {
@@ -138,6 +143,8 @@ void departure::update(table_copy& copy, const host_list& hosts, bool has_table,
     const bool is_here = own != at.facts.replicas.end() && detail::is_replica_role(own->second.status.role);
     replication::view view = is_here ? own->second.status.view : known.table.view_of(chain);
     if (!is_here) std::erase_if(view.replicas, [&](const auto& each) { return each.id.node == at.settings.id; });
+    if (is_here) held_.insert(chain);
+    if (!is_here && held_.contains(chain) && view.replicas.size() < known.floor()) remark.add_dropped(chain);
     if (!is_here && !known.depends_on_vote(view)) continue;
     const detail::release_verdict verdict = known.judge(chain, view);
     const detail::leave_step next = mutant(chains_mutation::leaves_last_copy)

@@ -36,6 +36,7 @@ private:
   std::optional<time_point> needed_until_;  // when a chain last needed the node
   time_point notifies_until_{};
   std::set<std::size_t> released_;
+  std::set<std::size_t> held_;  // at any time of this leave
 };
 
 }  // namespace artillery::chains

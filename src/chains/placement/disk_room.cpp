@@ -47,7 +47,8 @@ std::uint64_t disk_room::needed(const node_row& node, const std::vector<std::siz
   }
   std::uint64_t disk = node.free_bytes.value_or(0);
   for (const auto& each : node.data_bytes) disk += each.second;
-  return to_come + largest + largest / 8 + 2 * replication::disk_margin(disk, one_mebibyte);
+  const std::uint64_t all = to_come + largest + largest / 8 + 2 * replication::disk_margin(disk, one_mebibyte);
+  return allows_for_old_rows_ ? all + all / 8 : all;
 }
 
 std::uint64_t disk_room::missing(const node_row& node, const std::vector<std::size_t>& wanted,

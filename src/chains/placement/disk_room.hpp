@@ -15,6 +15,9 @@ class disk_room {
 public:
   explicit disk_room(const table_rows& table);
 
+  /// Demands an eighth more space, since a row is written again only after such a change.
+  void allow_for_old_rows() noexcept { allows_for_old_rows_ = true; }
+
   [[nodiscard]] std::uint64_t size_of(std::size_t chain) const noexcept;
   [[nodiscard]] std::size_t smallest_chain() const noexcept;
   /// Returns the free bytes that a node needs to hold `chain` beside the chains that are `wanted` there. It also counts
@@ -27,6 +30,7 @@ public:
 
 private:
   std::vector<std::uint64_t> sizes_;  // by chain
+  bool allows_for_old_rows_ = false;
 };
 
 /// Returns the chains that the table wants at this node.

@@ -130,6 +130,7 @@ std::optional<planned_move> placement::next_move() const {
 
 /// The largest chains go first, as they are the hardest to place.
 space_shortage placement::plan_drain(const node_id& node) {
+  room_.allow_for_old_rows();
   nodes_.at(node).is_draining = true;
   std::vector<std::pair<std::size_t, node_id>> copies;
   for (const auto& [id, each] : nodes_) {

@@ -8,6 +8,7 @@
 #include "base/deadline.hpp"
 #include "node/knobs.hpp"
 #include "node/leave/leave_texts.hpp"
+#include "node/mutant.hpp"
 #include "node/procedures/tail_request.hpp"
 
 namespace artillery::detail {
@@ -62,7 +63,7 @@ void leave_procedure::begin(call_id call, std::string reason, const leave_option
   own.calls.push_back(call);
   if (own.reason.empty()) own.reason = std::move(reason);
   own.until = std::max(own.until, deadline_after(now, how.timeout()).value_or(time_point::max()));
-  if (how.restart()) own.manner = leave_manner::restart;
+  if (how.restart() && !mutant(node_mutation::waits_before_restart)) own.manner = leave_manner::restart;
   if (how.force() && !how.restart()) own.manner = leave_manner::force;
 }
 
@@ -180,7 +181,8 @@ void leave_procedure::go(request& own, const std::string& lack_of_shards, node_s
   // lists this replica must be able to drop it, and a vote that the majority needs serves until the end.
   const bool has_verdict = own.manner == leave_manner::careful && step.facts.votes.votes && !step.facts.is_private;
   if (has_verdict && !step.is_chain_replica() && !verdict.is_vote_needed) step.act(action::stop_voting{});
-  step.out.going = joined_remarks(lack_of_shards, describe_lack(verdict, step));
+  step.out.going =
+      joined_remarks(lack_of_shards, describe_lack(verdict, own.place.has_retired() && !step.is_chain_replica(), step));
   step.act(action::leave_cluster{{ticket::owner::leave}, own.reason});
 }
 

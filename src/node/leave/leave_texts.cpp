@@ -13,26 +13,35 @@ std::string explain_wait(const leave_findings& found, const node_step& step) {
   std::erase_if(silent, [&](const node_id& who) { return found.peers.answered.contains(who); });
   std::string text = explain_wait_to_leave(found.verdict, step);
   if (!silent.empty()) text += "; no answer from " + step.lives.names_of(silent);
+  for (const node_id& who : found.verdict.successors) {
+    const auto answer = found.peers.answered.find(who);
+    if (answer != found.peers.answered.end() && !answer->second.is_sound && !answer->second.is_older())
+      text += "; " + step.lives.name_of(who) + " reports a full or failing disk";
+  }
   return text + note_on_root(step.settings);
 }
 
 std::string explain_stay(const std::string& remark) {
   return "this node does not leave: it has the only complete copy of some data, or a vote that the majority needs. "
-         "Leave "
-         "later, or by force, which may lose the data. It was " +
+         "Leave later, or by force, which may lose the data. It was " +
          remark;
 }
 
-std::string describe_lack(const release_verdict& verdict, const node_step& step) {
+std::string describe_lack(const release_verdict& verdict, bool was_dropped, const node_step& step) {
   const std::string chain = step.settings.chains == 0 ? "the chain" : "the root";
+  const auto too_few = [&](std::size_t copies) {
+    return chain + " has too few healthy copies: " + std::to_string(copies) + " of " + std::to_string(step.size());
+  };
+  const std::size_t replicas = step.newest_view().replicas.size();
   std::string text;
   if (verdict.is_last_copy) {
     text = "no other running node has a complete copy of " + chain;
   } else if (verdict.lacks == shortfall::disk) {
     text = "no other replica of " + chain + " has a disk";
   } else if (!verdict.is_safe() && verdict.lacks != shortfall::vote) {
-    text = chain + " has too few healthy copies: " + std::to_string(verdict.holders.size()) + " of " +
-           std::to_string(step.size());
+    text = too_few(verdict.holders.size());
+  } else if (was_dropped && replicas < copies_floor(step.size(), step.settings.replicas_min)) {
+    text = too_few(replicas);
   }
   if (!verdict.is_vote_needed) return text;
   return text + (text.empty() ? "" : "; ") + chain + " lacks a majority of its voters, and stops until one returns";

@@ -9,8 +9,8 @@
 namespace artillery::detail {
 
 inline constexpr std::string_view how_to_end_wait =
-    ". If this node returns with its directory, `artillery leave --restart` ends the wait. Otherwise `--force` does, "
-    "which may lose data";
+    ". If this node returns with its directory, `artillery leave --restart` ends the wait, and the cluster may stop "
+    "until then. Otherwise `--force` does, which may lose data";
 inline constexpr std::string_view restart_needs_disk_advice =
     "this node keeps its data only in memory, so it cannot return with it. Leave without `restart`";
 
@@ -18,8 +18,8 @@ inline constexpr std::string_view restart_needs_disk_advice =
 [[nodiscard]] std::string explain_wait(const leave_findings& found, const node_step& step);
 /// Says why the call fails. `remark`: what the node has waited for.
 [[nodiscard]] std::string explain_stay(const std::string& remark);
-/// Says what the node's own chain lacks without it; empty if it lacks nothing.
-[[nodiscard]] std::string describe_lack(const release_verdict& verdict, const node_step& step);
+/// Says what the node's own chain lacks without it; empty if it lacks nothing. `was_dropped`: during this leave.
+[[nodiscard]] std::string describe_lack(const release_verdict& verdict, bool was_dropped, const node_step& step);
 /// Logs that the node takes data or a log with it that no other one has.
 void warn_of_last_copy(const release_verdict& verdict, node_step& step);
 

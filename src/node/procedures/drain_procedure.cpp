@@ -88,10 +88,12 @@ std::optional<call_result> drain_procedure::release(drain& one, const survey_res
   } else if (verdict.is_worth_waiting()) {
     admit_successor(verdict.successors, peers, one.requests_at, step);
   } else {
-    return call_result{.error = errc::last_copy,
-                       .text = "too few nodes: the chain needs " + std::to_string(step.size()) +
-                               " complete copies, and no other node can take that of " + step.lives.name_of(one.node) +
-                               ". Start more nodes first, or lower the size with `artillery resize N`"};
+    return call_result{
+        .error = errc::last_copy,
+        .text =
+            "too few nodes: the chain needs " + std::to_string(step.size()) +
+            " complete copies, and no other node can take that of " + step.lives.name_of(one.node) +
+            ". Start more nodes first, give a spare node more disk space, or lower the size with `artillery resize N`"};
   }
   return std::nullopt;
 }

@@ -64,7 +64,7 @@ room operations_with_mutants() {
   add(artillery::detail::node_mutation_names,
       std::set{node::leaves_with_last_copy, node::never_replaces_voter, node::forgets_silent_nodes,
                node::keeps_one_copy, node::bare_voter_goes, node::votes_wait_for_copy, node::ignores_nomination,
-               node::recovers_past_silence, node::restarts_uncompared, node::forgets_twin,
+               node::waits_before_restart, node::recovers_past_silence, node::restarts_uncompared, node::forgets_twin,
                node::skips_root_confirmation});
   add(artillery::chains::chains_mutation_names, std::set{shards::leaves_last_copy, shards::forgives_crash_loop,
                                                          shards::plans_without_room, shards::settles_with_kept_copy});

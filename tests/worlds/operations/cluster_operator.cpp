@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 namespace artillery::sim::operations {
 
@@ -39,6 +40,9 @@ void cluster_operator::begin(const step& what) {
     if (resize_ || !provide_hosts(next)) return;
     size_ = next;
     resize_ = open_call{};
+    call_resize();
+    const auto other = static_cast<std::size_t>(random.between(1, 5));
+    if (random.chance(1, 2) && other != next && provide_hosts(other)) call_rival_resize(other);
   } else if (what.kind == step_kind::restart || what.kind == step_kind::shutdown) {
     const duration gap = draw_scale(random, 10ms, 8s);
     const time_point returns_at = site_.now() + gap * std::ssize(chosen) + what.length;
@@ -51,9 +55,14 @@ void cluster_operator::begin(const step& what) {
     // "Start a replacement before you stop a node that will not return."
     for (host_record* each : chosen) {
       each->role = what.kind == step_kind::retire ? host_role::to_retire : host_role::draining;
-      if (!provide_hosts(size_)) each->role = host_role::member;
+      if (!provide_hosts(what.kind == step_kind::retire ? hosts_to_stay() : size_)) each->role = host_role::member;
     }
   }
+}
+
+/// Some operators scale in without a resize, and start the third host later.
+std::size_t cluster_operator::hosts_to_stay() const {
+  return size_ == 3 && site_.random_for("scale in").chance(1, 3) ? 2 : size_;
 }
 
 std::size_t cluster_operator::staying() const {
@@ -77,6 +86,7 @@ void cluster_operator::signal(host_record& which, host_role next) {
   // Half of the operators use `--restart` where they could.
   const bool restarts = next == host_role::restarting && site_.random_for("restart flag").chance(1, 2);
   which.at.process->leave(leave_options{duration::max()}.restart(restarts));  // as an agent does
+  if (restarts) site_.expect_quick_exit(which);
 }
 
 /// For a host that is retiring, this is a fault: its successor may go away.
@@ -97,7 +107,7 @@ bool cluster_operator::may_retire(const host_record& which) const {
     return stays(each) && (!each.is_awake() || each.role != host_role::member);
   };
   const auto is_ready = [this](const host_record& each) { return stays(each) && clients_.serves(each); };
-  return site_.hosts_where(is_away).empty() && site_.hosts_where(is_ready).size() >= size_;
+  return site_.hosts_where(is_away).empty() && site_.hosts_where(is_ready).size() >= hosts_to_stay();
 }
 
 void cluster_operator::update() {
@@ -165,12 +175,34 @@ void cluster_operator::finish_drain(host_record& which) {
 }
 
 void cluster_operator::call_resize() {
+  if (has_resized_) return on_resizes_ended();
   host_record* const at = begin_call(resize_.value());
   if (at == nullptr) return;
+  // A repetition must follow the rival, so that its success is the last word.
+  if (rival_ && rival_->call.at.expired()) rival_.reset();
   at->at.process->resize(size_, {.wait = true}, [this](const detail::call_result& result) {
     end_call(resize_.value());
-    if (!result.error) resize_.reset();
+    has_resized_ = !result.error;
   });
+}
+
+void cluster_operator::call_rival_resize(std::size_t size) {
+  host_record* const at = begin_call(rival_.emplace(rival_resize{size}).call);
+  if (at == nullptr) return;
+  at->at.process->resize(size, {.wait = true}, [this](const detail::call_result& result) {
+    end_call(rival_.value().call);
+    rival_->has_succeeded = !result.error;
+  });
+}
+
+/// If both calls have succeeded, one of them was the later one. A rival that has failed may have had an effect.
+void cluster_operator::on_resizes_ended() {
+  if (rival_ && !rival_->call.at.expired()) return;
+  has_resized_ = false;
+  const std::optional<rival_resize> rival = std::exchange(rival_, std::nullopt);
+  if (rival && !rival->has_succeeded) return;
+  if (rival && site_.chosen_view(site_.data_chains().front()).replicas.size() != size_) size_ = rival->size;
+  resize_.reset();
 }
 
 std::string cluster_operator::unfinished() const {

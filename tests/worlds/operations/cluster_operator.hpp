@@ -35,6 +35,13 @@ private:
     time_point may_repeat_at{};
   };
 
+  /// The single attempt of a second operator, at the same moment.
+  struct rival_resize {
+    std::size_t size = 0;
+    open_call call{};
+    bool has_succeeded = false;
+  };
+
   [[nodiscard]] std::vector<host_record*> choose_members(const step& what);
   [[nodiscard]] std::size_t staying() const;
   [[nodiscard]] bool may_retire(const host_record& which) const;
@@ -47,11 +54,16 @@ private:
   void await_drain(host_record& which);
   void finish_drain(host_record& which);
   void call_resize();
+  void call_rival_resize(std::size_t size);
+  void on_resizes_ended();
+  [[nodiscard]] std::size_t hosts_to_stay() const;
 
   site& site_;
   clients& clients_;
   std::size_t size_;
-  std::optional<open_call> resize_;          ///< until a resize to `size_` has succeeded
+  std::optional<open_call> resize_;  ///< until a resize to `size_` has succeeded
+  std::optional<rival_resize> rival_;
+  bool has_resized_ = false;                 ///< the last attempt has succeeded, and the rival has not ended yet
   std::map<std::size_t, open_call> drains_;  ///< by host
   time_point restarts_until_{};
   std::size_t turn_ = 0;

@@ -207,6 +207,15 @@ void site::check_votes() {
     verdicts.breach(promise::votes, "the vote of a host that is gone waits for a copy");
 }
 
+void site::expect_quick_exit(const host_record& which) {
+  constexpr duration patience = 30s;
+  world.schedule(now() + patience, [this, &which, since = now(), process = std::weak_ptr{which.at.process}] {
+    const bool was_paused = plan.has(step_kind::pause) || plan.has(step_kind::freeze);
+    if (!was_paused && which.at.process != nullptr && which.at.process == process.lock() && which.signalled_at == since)
+      verdicts.breach(promise::restart, which.name() + " still runs, although it leaves for a restart");
+  });
+}
+
 /// A node that was killed during its leave has not left, so the operator repeats the signal after its start.
 void site::kill(host_record& which, bool loses_power) {
   if (which.has_process && which.at.process == nullptr) on_exit(which);

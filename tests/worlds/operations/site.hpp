@@ -106,6 +106,7 @@ public:
   /// Returns why a majority or all replicas of a chain no longer exist, if that is so.
   [[nodiscard]] std::optional<destruction> permanent_loss();
   void check_votes();
+  void expect_quick_exit(const host_record& which);
   [[nodiscard]] bool are_queries_exhausted_since(time_point since) const;
 
   const operations::plan& plan;

@@ -15,8 +15,8 @@ namespace {
 
 constexpr const char* agent_footer =
     R"(Prints one line when it is ready, then one line for each event (with -o jsonl as JSON). After SIGINT, SIGTERM or
-SIGHUP, the agent leaves the cluster and exits with code 0. If it has the last complete copy of the chain's data, it
-first waits until another agent has one. After a second SIGINT or SIGTERM, it exits at once with code 1. Started with
+SIGHUP, the agent leaves the cluster and exits with code 0. If the cluster needs its copy or its vote, it
+first waits until another agent has taken it. After a second SIGINT or SIGTERM, it exits at once with code 1. Started with
 nohup, the agent ignores SIGHUP, so it continues when its terminal is closed.
 
 The file of --config has a line `name = value` for each option, such as `expect = 3`, `relay = true` or

@@ -28,8 +28,8 @@ failure still_leaving(const leave_options& options) {
   return failure{
       exit_code::timed_out,
       "the agent did not end within " + to_text(options.common.timeout) + (remark.empty() ? "" : ": it is " + remark) +
-          "; it continues to leave. If it returns with its directory, `artillery leave --restart` ends it at once. "
-          "Otherwise `artillery leave --force` does, which may lose data"};
+          "; it continues to leave. If it returns with its directory, `artillery leave --restart` ends it at once, "
+          "and the cluster may stop until then. Otherwise `artillery leave --force` does, which may lose data"};
 }
 
 /// Returns the reply, which comes when the agent no longer waits for others. Agents up to 0.5 reply at once.
@@ -39,7 +39,7 @@ nlohmann::json request_leave(control::client& client, const leave_options& optio
   if (options.force) request["force"] = true;
   if (options.restart) request["restart"] = true;
   try {
-    return client.request(request, options.common.timeout).head;
+    return client.request_at_most(request, options.common.timeout).head;
   } catch (const failure& failed) {
     if (failed.code() == exit_code::timed_out) throw still_leaving(options);
     if (failed.code() != exit_code::unreachable) throw;

@@ -224,6 +224,10 @@ message client::request(nlohmann::json head, std::string_view body, artillery::d
   return exchange(encode(with_deadline(std::move(head), timeout), body), writes, timeout);
 }
 
+message client::request_at_most(nlohmann::json head, artillery::duration timeout) {
+  return exchange(encode(with_deadline(std::move(head), timeout)), false, timeout - grace);
+}
+
 message client::exchange(const std::string& bytes, bool writes, artillery::duration timeout) {
   const artillery::time_point deadline = artillery::clock::now() + timeout + grace;
   send(bytes, deadline);

@@ -46,6 +46,8 @@ public:
   /// matching exit code. A write without a reply ends with `outcome_unknown`.
   [[nodiscard]] message request(nlohmann::json head, artillery::duration timeout);
   [[nodiscard]] message request(nlohmann::json head, std::string_view body, artillery::duration timeout);
+  /// Like `request`, for one that the agent does not give up. So this side waits no longer than `timeout`.
+  [[nodiscard]] message request_at_most(nlohmann::json head, artillery::duration timeout);
 
   /// Waits until the agent's process has ended or, if the system cannot report that, until the connection is closed.
   /// Returns false at the deadline.
