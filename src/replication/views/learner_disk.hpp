@@ -22,15 +22,18 @@ public:
       fast_until_ = now + lately;
     }
     is_fast_ = now < fast_until_;
+    last_sync_ = sync_time.value_or(last_sync_);
   }
 
   [[nodiscard]] bool is_fast() const noexcept { return is_fast_; }
   /// How long its last fast sync took.
   [[nodiscard]] duration sync_time() const noexcept { return sync_time_; }
+  [[nodiscard]] duration last_sync() const noexcept { return last_sync_; }
 
 private:
   duration limit_{};
   duration sync_time_{};
+  duration last_sync_{};
   time_point fast_until_ = time_point::min();
   bool is_fast_ = false;
 };

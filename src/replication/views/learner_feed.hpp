@@ -78,14 +78,15 @@ struct learner_feed {
   std::uint64_t synced = 0;         // in a durable chain: newest record on its disk, as reported on this stream
 
   // its speed
-  bool is_saturated = false;     // records wait for room on its stream
-  duration probation{};          // for which it must answer promptly before its promotion
-  bool stays_slow = false;       // it was dropped for being slow, and still is
-  learner_disk its_disk{};       // as reported on this stream
-  time_point receiving_at{};     // when it last reported that a long frame is arriving
-  lag_meter delay{};             // of its records
-  time_point near_at{};          // when it was last near, or received a checkpoint
-  progress_estimate progress{};  // of the checkpoint, then of the records
+  bool is_saturated = false;               // records wait for room on its stream
+  duration probation{};                    // for which it must answer promptly before its promotion
+  bool stays_slow = false;                 // it is slow, and was dropped for that or has a slow disk
+  std::optional<time_point> slow_since{};  // since when only its disk delays its promotion
+  learner_disk its_disk{};                 // as reported on this stream
+  time_point receiving_at{};               // when it last reported that a long frame is arriving
+  lag_meter delay{};                       // of its records
+  time_point near_at{};                    // when it was last near, or received a checkpoint
+  progress_estimate progress{};            // of the checkpoint, then of the records
   write_throttle throttle{};
 
   /// Returns the share of the objects that were copied, from 0 to `all`.

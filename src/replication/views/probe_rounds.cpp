@@ -318,8 +318,15 @@ duration probe_rounds::sync_allowance(const replica_id& learner, const replica_s
 }
 
 void probe_rounds::describe(learner_feed& into, const replica_step& step) const {
-  into.probation = holds_back(into, step) ? probation_.length_of(into.id.node) : duration{0};
-  into.stays_slow = into.probation != duration{0} && find(into.id)->is_slow;
+  const bool is_held_back = holds_back(into, step);
+  into.probation = is_held_back ? probation_.length_of(into.id.node) : duration{0};
+  // The copy itself may delay a learner, and would delay the next one, too. So only the time after it counts.
+  const bool has_slow_disk =
+      is_held_back && into.is_fed() && !into.is_saturated &&
+      into.its_disk.last_sync() > std::max(shortest_beat(step.config), slower_max * own_.longest());
+  into.slow_since = has_slow_disk ? std::optional{into.slow_since.value_or(step.now)} : std::nullopt;
+  const bool has_lasted = into.slow_since && *into.slow_since + 30 * step.config.failed_after <= step.now;
+  into.stays_slow = (into.probation != duration{0} || has_lasted) && find(into.id)->is_slow;
   // Writers wait for any disk that the chain would accept. A copy makes large syncs, which take longer.
   const duration like_own = std::max(step.config.freeze_max, slower_max * own_.longest());
   const duration for_bytes =
