@@ -638,6 +638,7 @@ void core::poll_space(const replica_step& step) {
   if (persistence_.space().is_measured()) {
     persistence_.manage_space(ledger_, step);
     space_.poll(persistence_, step);
+    persistence_.expect_data(space_.expected_data(persistence_, step));
   }
   const bool is_news = settings_.note_space(memory_.poll(space_policy::report(persistence_, place_), step));
   if (is_news || persistence_.is_copying() || persistence_.space().next_deadline()) upkeep_.note_change();
@@ -1059,7 +1060,7 @@ void core::reach_learners(const replica_step& step) {
 void core::handle_checkpoint(const connection& from, const bytes& frame, const replica_step& step) {
   auto part = decode_checkpoint(frame, value_size_in_log_max(config_));
   if (!part || !place_.is_learner() || from.number != links_.to_tail().number()) return malformed(from, step);
-  if (!ledger_.is_whole() && memory_.abandons_copy(step)) {
+  if (!ledger_.is_whole() && (memory_.abandons_copy(step) || space_.abandons_copy(frame.size(), persistence_))) {
     catch_up_.give_up_copy(ledger_, persistence_, step);
     return drop(from, step);
   }

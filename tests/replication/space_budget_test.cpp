@@ -231,6 +231,25 @@ TEST_CASE("of two copies that begin at once, the later one yields", "[replicatio
   CHECK(budget.usage_of(1).others.ahead == 0);
 }
 
+TEST_CASE("of two learners on a disk with room for one, the later one yields", "[replication][space]") {
+  constexpr std::uint64_t data = 400;
+  space_budget budget;
+  const auto suits = [&budget](space_budget::account who) {
+    budget.measured(who, {.free = 1200, .unit = 1});
+    disk_space space;
+    space.measured(budget.usage_of(who));
+    return space.suits_new_copy(data);
+  };
+  CHECK(suits(1));
+  budget.claim(2, {.incoming = data});
+  CHECK_FALSE(suits(1));
+  budget.claim(1, {.incoming = data});
+  CHECK_FALSE(suits(1));
+  CHECK(suits(2));
+  budget.claim(2, {});
+  CHECK(suits(1));
+}
+
 TEST_CASE("the root writes on a disk that is full for the data chains", "[replication][space]") {
   const bool is_root = GENERATE(false, true);
   disk_space space;

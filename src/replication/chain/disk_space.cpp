@@ -145,6 +145,8 @@ space_claim disk_space::claim() const noexcept {
           .copied = copied_,
           .compacted = own.copied,
           .garbage = held_.can_copy ? excess_of(garbage(), copied_) + own.garbage : 0,
+          .doubtful = held_.can_copy ? excess_of(data_bytes_max(), data_bytes()) : 0,
+          .incoming = excess_of(expected_, data_bytes() + own.objects),
           .is_copying = is_copying_ && own.copy == 0,  // the log of an engine has no objects to copy
           .frees_log = !usage_.is_blocked && (is_copying_ || (held_.can_copy && is_copy_due())),
           .is_compacting = own.is_compacting || has_engine_garbage()};
@@ -160,14 +162,22 @@ std::uint64_t disk_space::room() const noexcept {
   return is_full_ ? 0 : (headroom(others) + others.count) / (others.count + 1);
 }
 
-bool disk_space::suits(std::uint64_t data) const noexcept {
+bool disk_space::suits_new_copy(std::uint64_t data) const noexcept {
+  const other_claims others = rivals();
+  data = std::max(data, data_bytes_max());
+  const std::uint64_t larger_copy = excess_of(others.largest_copy_max, std::max(data, others.largest_copy));
+  return suits(data, others.incoming + others.doubtful + larger_copy);
+}
+
+bool disk_space::suits(std::uint64_t data, std::uint64_t besides) const noexcept {
   if (usage_.is_blocked) return false;
   const engine_usage& own = usage_.engine;
-  if (own.objects == 0) return headroom_with(data, own.live()) >= margin() + data / 8;
+  const std::uint64_t needed = margin() + besides;
+  if (own.objects == 0) return headroom_with(data, own.live()) >= needed + data / 8;
   // An engine may compress. So only a copy shows the size of more objects than it has.
   constexpr std::uint64_t steps = 1024;
   const std::uint64_t in_engine = own.live() * (std::min(data, own.objects) * steps / own.objects) / steps;
-  return headroom_with(data_bytes(), in_engine) >= margin();
+  return headroom_with(data_bytes(), in_engine) >= needed;
 }
 
 bool disk_space::bears(std::uint64_t data) const noexcept {
@@ -189,7 +199,7 @@ void disk_space::hash(detail::state_hash& into, time_point now) const {
   if (!is_measured_) return;
   into.add(usage_.log).add(usage_.copy).add(usage_.free).add(usage_.reserve).add(usage_.is_blocked).add(is_full_);
   into.add(counted()).add(held_.uncommitted).add(is_copying_).add(copied_).add(uncounted_).add(counted_at_copy_);
-  into.add(peak_).add(has_erased_).add(has_grown_).add(shrinks_at_, now).add(is_shrink_due_);
+  into.add(peak_).add(has_erased_).add(has_grown_).add(shrinks_at_, now).add(is_shrink_due_).add(expected_);
   if (measures_at_) into.add(measures_at_, now).add(short_since_, now).add(is_reclaim_due_).add(is_reclaiming_);
 }
 

@@ -44,6 +44,8 @@ public:
   void copy_grows(std::uint64_t weight) noexcept { copied_ += weight; }
   /// Call it when a complete copy is on disk and measured, or when a copy is abandoned.
   void copy_ends(bool is_complete) noexcept;
+  /// Reserves room until the replica has this much data. 0 ends that.
+  void expect(std::uint64_t data) noexcept { expected_ = data; }
   void update(const held_data& held, time_point now) noexcept;
   /// Returns whether to measure the disk now, since an engine changes it without any write of the log.
   [[nodiscard]] bool take_measurement(time_point now) noexcept;
@@ -64,14 +66,16 @@ public:
   [[nodiscard]] bool is_tight() const noexcept;
   /// Bytes that the disk can spare now. A write needs its size twice: in the log, and in the next copy.
   [[nodiscard]] std::uint64_t room() const noexcept;
-  /// Whether the disk could hold this much data in place of its log, and would be far from full.
-  [[nodiscard]] bool suits(std::uint64_t data) const noexcept;
+  /// Whether the disk could hold this much data in place of its log, and `besides` more bytes, and be far from full.
+  [[nodiscard]] bool suits(std::uint64_t data, std::uint64_t besides = 0) const noexcept;
+  /// The same after the earlier learners on it have all of their data, and without garbage that is only assumed.
+  [[nodiscard]] bool suits_new_copy(std::uint64_t data) const noexcept;
   /// Whether it could hold this much data at all.
   [[nodiscard]] bool bears(std::uint64_t data) const noexcept;
 
-  /// Whether it has a complete copy with at least half of this much data.
+  /// Whether it has a complete copy with at least half of this much data. 0 stands for an unknown size.
   [[nodiscard]] bool holds_most_of(std::uint64_t data) const noexcept {
-    return held_.can_copy && data_bytes() + usage_.engine.objects >= data / 2;
+    return held_.can_copy && data != 0 && data_bytes() + usage_.engine.objects >= data / 2;
   }
   /// Whether a copy here takes the room of other chains.
   [[nodiscard]] bool is_shared() const noexcept { return rivals().count != 0; }
@@ -96,6 +100,8 @@ private:
   [[nodiscard]] std::uint64_t margin() const noexcept { return margin(rivals()); }
   [[nodiscard]] std::uint64_t largest_copy(const other_claims& others) const noexcept;
   [[nodiscard]] std::uint64_t counted() const noexcept { return held_.committed.value_or(usage_.copy); }
+  /// `data_bytes`, or the whole log if the store cannot tell its size.
+  [[nodiscard]] std::uint64_t data_bytes_max() const noexcept { return held_.committed ? data_bytes() : usage_.log; }
   [[nodiscard]] std::uint64_t garbage() const noexcept;
   [[nodiscard]] std::uint64_t still_to_copy() const noexcept;
   [[nodiscard]] std::uint64_t headroom(const other_claims& others) const noexcept;
@@ -107,6 +113,7 @@ private:
 
   disk_usage usage_;
   held_data held_;
+  std::uint64_t expected_ = 0;
   bool is_measured_ = false;
   bool is_full_ = false;
   bool is_ample_ = false;

@@ -23,7 +23,9 @@ struct space_claim {
   std::uint64_t copied = 0;     ///< the part of it that is in use
   /// The same for an engine. It gives others no room, since the engine may have returned it already.
   std::uint64_t compacted = 0;
-  std::uint64_t garbage = 0;  ///< what copies would free beyond that
+  std::uint64_t garbage = 0;   ///< what copies would free beyond that
+  std::uint64_t doubtful = 0;  ///< the part of it that may be data, since the store cannot tell its size
+  std::uint64_t incoming = 0;  ///< what a learner has still to receive
   bool is_copying = false;
   bool frees_log = false;      ///< a copy of its log is due or in progress
   bool is_compacting = false;  ///< its engine or state machine frees space, which may take any time
@@ -42,6 +44,9 @@ struct other_claims {
   std::uint64_t still_to_copy = 0;  ///< of the copies in progress
   std::uint64_t ahead = 0;          ///< the same for those that began before this account's copy
   std::uint64_t garbage = 0;
+  std::uint64_t doubtful = 0;
+  std::uint64_t largest_copy_max = 0;  ///< if all that is doubtful is data
+  std::uint64_t incoming = 0;          ///< for the learners that began before this account
   bool frees_log = false;
   bool is_compacting = false;
 };

@@ -69,6 +69,8 @@ public:
   [[nodiscard]] const disk_space& space() const noexcept { return space_; }
   /// Takes a measurement that includes all items that were reported as synced.
   void measured(const disk_usage& usage) noexcept;
+  /// See `disk_space::expect`.
+  void expect_data(std::uint64_t bytes) noexcept { space_.expect(bytes); }
   /// Updates `space`, and begins or abandons a copy as that decides. The disk must have been measured.
   void manage_space(const ledger& data, const replica_step& step);
   [[nodiscard]] static held_data count(const ledger& data, const replica_step& step);

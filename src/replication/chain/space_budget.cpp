@@ -8,8 +8,9 @@ namespace artillery::replication {
 void space_budget::claim(account who, const space_claim& what) {
   entry& own = accounts_[who];
   if (what.is_copying && !own.claim.is_copying) own.turn = ++turns_;
+  if (what.incoming != 0 && own.claim.incoming == 0) own.learning_turn = ++turns_;
   has_news_ = has_news_ || what.is_copying != own.claim.is_copying || what.frees_log != own.claim.frees_log ||
-              what.is_compacting != own.claim.is_compacting;
+              what.is_compacting != own.claim.is_compacting || (what.incoming == 0) != (own.claim.incoming == 0);
   own.claim = what;
 }
 
@@ -65,7 +66,10 @@ disk_usage space_budget::usage_of(account who) const {
     others.compacted += claim.compacted;
     others.still_to_copy += rest;
     if (!own.claim.is_copying || each.turn < own.turn) others.ahead += rest;
+    if (own.claim.incoming == 0 || each.learning_turn < own.learning_turn) others.incoming += claim.incoming;
     others.garbage += claim.garbage;
+    others.doubtful += claim.doubtful;
+    others.largest_copy_max = std::max(others.largest_copy_max, claim.copy + claim.doubtful);
     others.frees_log = others.frees_log || claim.frees_log;
     others.is_compacting = others.is_compacting || claim.is_compacting;
     add_freeing(each);

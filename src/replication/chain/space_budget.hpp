@@ -10,7 +10,8 @@ namespace artillery::replication {
 /// The space of one file system. Each replica and each replicated log on it has an *account*, and states its claim.
 ///
 /// Compactions return the space that they take, so all accounts together keep room for only the largest one. A
-/// compaction may use what the earlier ones leave. See "Full disks" in docs/internals/replication.md.
+/// compaction may use what the earlier ones leave, and so may a learner. See "Full disks" in
+/// docs/internals/replication.md.
 class space_budget {
 public:
   using account = std::uint64_t;
@@ -31,7 +32,8 @@ private:
   struct entry {
     space_claim claim;
     disk_usage usage;
-    std::uint64_t turn = 0;  // orders the compactions in progress
+    std::uint64_t turn = 0;           // orders the compactions in progress
+    std::uint64_t learning_turn = 0;  // orders the learners
   };
 
   std::map<account, entry> accounts_;

@@ -29,6 +29,7 @@ void space_policy::begin_epoch(const placement& place) noexcept {
   if (!place.is_replica()) return;
   demand_ = {};
   was_spared_ = false;
+  had_copy_.reset();
   has_overflowed_ = false;
 }
 
@@ -89,10 +90,8 @@ void space_policy::note_demand(const welcome& of_tail) noexcept {
 bool space_policy::may_join(const persistence& own, const placement& place,
                             const replica_config& config) const noexcept {
   if (own.is_saving_engine()) return false;
+  if (is_guest(own)) return own.space().suits_new_copy(data_to_hold(own));
   if (own.space().suits(data_to_hold(own))) return true;
-  // The exceptions below are for a replica that returns. A new copy must not stop the other chains on this disk.
-  const bool is_new_copy = !had_copy_ && !own.space().holds_most_of(data_to_hold(own));
-  if (is_new_copy && own.space().is_shared()) return false;
   // This disk is fuller than the others. It would stop the writes for which they still have room.
   if (was_spared_ && own.space().is_full() &&
       can_spare(eviction_reason::disk_full, place.view().replicas.size(), config))
@@ -101,9 +100,14 @@ bool space_policy::may_join(const persistence& own, const placement& place,
   return is_needed && own.space().bears(data_to_hold(own));
 }
 
+std::uint64_t space_policy::expected_data(const persistence& own, const replica_step& step) const noexcept {
+  const bool shares_disk = own.space().usage().others.count != 0;
+  return shares_disk && step.place.is_learner() && may_join(own, step.place, step.config) ? data_to_hold(own) : 0;
+}
+
 bool space_policy::begin_learning(const persistence& own) noexcept {
   const bool starts_over = needs_checkpoint(own);
-  had_copy_ = had_copy_ || own.space().holds_most_of(data_to_hold(own));
+  had_copy_ = had_copy(own);
   has_overflowed_ = false;
   return starts_over;
 }
@@ -114,15 +118,35 @@ bool space_policy::takes(std::size_t size, const persistence& own, const replica
   return !needs_checkpoint(own) && may_join(own, step.place, step.config);
 }
 
+bool space_policy::abandons_copy(std::size_t size, const persistence& own) noexcept {
+  // If the tail cannot tell the size of its data, only the copy shows that it does not fit.
+  const std::uint64_t received = own.space().usage().log + own.disk().unwritten() + size;
+  if (!is_guest(own) || own.space().suits_new_copy(demand_.data_bytes == 0 ? received : data_to_hold(own)))
+    return false;
+  has_overflowed_ = true;
+  return true;
+}
+
 void space_policy::hash(detail::state_hash& into, time_point now) const {
   into.add(measures_at_, now).add(was_spared_).add(demand_.data_bytes).add(demand_.is_tight).add(has_overflowed_);
-  into.add(had_copy_);
+  into.add(had_copy_.has_value()).add(had_copy_.value_or(false));
 }
 
 std::uint64_t space_policy::data_to_hold(const persistence& own) const noexcept {
   const std::uint64_t in_engine = own.space().usage().engine.objects;
   const bool is_known = demand_.data_bytes != 0 && (!own.disk().has_engine() || in_engine != 0);
   return is_known ? std::min(demand_.data_bytes, disk_usage::unlimited / 4) : own.space().data_bytes() + in_engine;
+}
+
+/// The state before the first feed counts: a checkpoint erases a copy, and a new one grows until it looks like an old
+/// one.
+bool space_policy::had_copy(const persistence& own) const noexcept {
+  return had_copy_.value_or(own.space().holds_most_of(data_to_hold(own)));
+}
+
+/// Whether this is a new copy beside other chains. It must not stop their writes, however much its own chain needs it.
+bool space_policy::is_guest(const persistence& own) const noexcept {
+  return own.space().is_shared() && !had_copy(own) && !mutant(mutation::new_copy_takes_all_room);
 }
 
 bool space_policy::needs_checkpoint(const persistence& own) const noexcept {

@@ -45,23 +45,29 @@ public:
   void note_demand(const welcome& of_tail) noexcept;
   [[nodiscard]] bool may_join(const persistence& own, const placement& place,
                               const replica_config& config) const noexcept;
+  /// Returns the size of the data for which this node reserves room: 0 unless it is a learner that has that room.
+  [[nodiscard]] std::uint64_t expected_data(const persistence& own, const replica_step& step) const noexcept;
   /// Returns whether a learner needs a checkpoint, since its log must make space.
   [[nodiscard]] bool begin_learning(const persistence& own) noexcept;
   /// Returns whether a learner has space for records of this size. Otherwise it must connect again.
   [[nodiscard]] bool takes(std::size_t size, const persistence& own, const replica_step& step) noexcept;
+  /// Returns whether a learner must discard its incomplete copy, since a part of this size would stop other chains.
+  [[nodiscard]] bool abandons_copy(std::size_t size, const persistence& own) noexcept;
 
   [[nodiscard]] std::optional<time_point> next_deadline() const noexcept { return measures_at_; }
   void hash(detail::state_hash& into, time_point now) const;
 
 private:
   [[nodiscard]] std::uint64_t data_to_hold(const persistence& own) const noexcept;
+  [[nodiscard]] bool had_copy(const persistence& own) const noexcept;
+  [[nodiscard]] bool is_guest(const persistence& own) const noexcept;
   [[nodiscard]] bool needs_checkpoint(const persistence& own) const noexcept;
 
   std::optional<time_point> measures_at_;
-  space_demand demand_;          // of the last tail that answered
-  bool was_spared_ = false;      // since this node was last a replica, a tail has had ample space
-  bool had_copy_ = false;        // before it began to learn; a checkpoint erases it
-  bool has_overflowed_ = false;  // the records that this learner lacks do not fit behind its log
+  space_demand demand_;           // of the last tail that answered
+  bool was_spared_ = false;       // since this node was last a replica, a tail has had ample space
+  std::optional<bool> had_copy_;  // when it began to learn
+  bool has_overflowed_ = false;   // the records that this learner lacks do not fit behind its log
 };
 
 }  // namespace artillery::replication

@@ -64,6 +64,12 @@ bool host_disk::is_short(bool counts_new_copies) const {
   return size_while_filled_ || sum + largest + size() / 10 + unit > size();
 }
 
+std::string host_disk::describe() const {
+  std::string text = std::to_string(size()) + " bytes; the root and the shards use";
+  for (const chain_choice each : chains()) text += " " + std::to_string(used_by(each));
+  return text;
+}
+
 replication::disk_usage host_disk::measure(chain_choice chain, const disk_capacity& log) {
   for (const chain_choice each : chains()) {
     const replica_program* const running = machine_.process == nullptr ? nullptr : machine_.process->replica(each);

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "replication/chain/space_budget.hpp"
 #include "worlds/nodes/machine.hpp"
@@ -30,6 +31,7 @@ public:
   /// Whether the disk has less room than the manual asks for. `counts_new_copies`: false ignores all but its old
   /// replicas.
   [[nodiscard]] bool is_short(bool counts_new_copies) const;
+  [[nodiscard]] std::string describe() const;
 
   [[nodiscard]] replication::disk_usage measure(chain_choice chain, const disk_capacity& log) override;
   [[nodiscard]] std::uint64_t free_for_planner() const override;

@@ -193,9 +193,13 @@ bool key_clients::is_overruled_by_reverted_disk(const std::string& key) {
 /// A refusal without any short disk is left to the checks of progress: the chain may lack a newer report.
 void key_clients::on_full_disk() {
   if (had_old_shortage_at_ + 30s > site_.now()) return site_.verdicts.excuse(exemption::full_disks);
-  if (site_.hosts_where([](const host_record& each) { return each.disk.is_short(true); }).empty()) return;
-  site_.verdicts.breach(promise::room,
-                        "a write fails with disk_full, although each disk has room for its former replicas");
+  std::string short_disks;
+  for (const host_record& each : site_.hosts) {
+    if (each.disk.is_short(true)) short_disks += "\n    " + each.name() + ": " + each.disk.describe();
+  }
+  if (short_disks.empty()) return;
+  site_.verdicts.breach(
+      promise::room, "a write fails with disk_full, although each disk has room for its former replicas" + short_disks);
 }
 
 bool key_clients::serves(const host_record& at, time_point since) const {
