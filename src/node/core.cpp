@@ -67,18 +67,9 @@ void node_core::on_event(const membership::event& what, time_point now, node_out
         std::holds_alternative<membership::suspected>(what) || std::holds_alternative<membership::recovered>(what);
     if (!is_same_process) others_leaving_.erase(hint->about);
   }
-  if (const auto* twins = std::get_if<membership::conflict>(&what)) on_twin(*twins, now, out);
-}
-
-/// The later process wins, and only it learns of the other one. If it is displaced in turn, it must stay out. Otherwise
-/// their supervisors would let the two evict each other for ever.
-void node_core::on_twin(const membership::conflict& twins, time_point now, node_output& out) {
-  if (twins.first.id != settings_.id || twins.second.id != settings_.id) return;
-  const endpoint other = twins.first.at == own_address_ ? twins.second.at : twins.first.at;
-  twins_.on_twin(settings_.id, other, now);
-  if (!settings_.has_directory || mutant(node_mutation::forgets_twin)) return;
-  twins_.on_stored(now);
-  out.actions.emplace_back(action::store_twin{other});
+  const auto* twins = std::get_if<membership::conflict>(&what);
+  if (twins != nullptr && twins->first.id == settings_.id && twins->second.id == settings_.id)
+    twins_.on_twin(settings_.id, twins->first.at == own_address_ ? twins->second.at : twins->first.at, now);
 }
 
 void node_core::on_message(const membership::message& said, time_point now, node_output& out) {

@@ -96,7 +96,6 @@ public:
 private:
   [[nodiscard]] bool has_shards() const noexcept { return settings_.chains != 0; }
   void on_message(const membership::message& said, time_point now, node_output& out);
-  void on_twin(const membership::conflict& twins, time_point now, node_output& out);
   void pass_hint(action::hint what, node_output& out) const;
   void describe(node_step& step);
   void refuse_leaves(node_step& step);

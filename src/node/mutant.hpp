@@ -58,7 +58,7 @@ enum class node_mutation : std::uint8_t {
   waits_before_restart,     ///< a node that will return waits like one that will not
   recovers_past_silence,    ///< a recovery takes a silent node for one without a copy
   restarts_uncompared,      ///< the last replica restarts its chain without asking the other nodes
-  forgets_twin,             ///< a node does not store where another process has its id
+  forgets_twin,             ///< a node does not record that another process has displaced it
   skips_root_confirmation,  ///< a resize of shards does not check that the root has followed it
 };
 

@@ -235,10 +235,8 @@ struct want_replicas {
 
 // --- the directory ---
 
-/// Makes the next start ask at this address whether another process has the node's id: see `original_probe`.
-struct store_twin {
-  endpoint at{};  ///< none: the own address again
-};
+/// Clears `directory_mark::displaced`.
+struct forget_displacement {};
 
 // --- the shards ---
 
@@ -264,7 +262,7 @@ using node_action =
                  action::bind_client, action::drop_client, action::probe_chain, action::serve_calls,
                  action::refuse_calls, action::leave_register, action::stop_voting, action::write_size,
                  action::store_size, action::want_replicas, action::forget_view, action::rename_replica, action::resign,
-                 action::store_lineage, action::store_twin, action::call_shards, action::leave_shards>;
+                 action::store_lineage, action::forget_displacement, action::call_shards, action::leave_shards>;
 
 /// Completes a call of the user.
 struct call_result {

@@ -131,7 +131,7 @@ TEST_CASE_METHOD(asking_node, "a resize of shards fails if the root has followed
   REQUIRE(out.results.empty());
 
   facts.replica.view.epoch = 2;
-  facts.replica.size = {.serial = 2, .replicas = 1, .keep = {GENERATE(b, node_id{0, 1})}};
+  facts.replica.size = {.serial = 2, .replicas = 1, .keep = {GENERATE(node_id{b}, node_id{0, 1})}};
   after(1ms, [&](node_step& step) {
     sequence.begin_stages(step, {drain, resize, stops});
     resize.update(step, true);

@@ -17,11 +17,9 @@ public:
   /// The other process counts as gone if nothing was received from it for this long.
   static constexpr duration silence_max = std::chrono::seconds{15};
 
-  /// How long the directory names the other process instead of this one. A supervisor restarts that within this time.
+  /// A node that has kept its place for this long forgets that it was displaced. A supervisor restarts a twin sooner.
   static constexpr duration memory = std::chrono::minutes{15};
 
-  /// The directory names the other process from now on: see `action::store_twin`.
-  void on_stored(time_point now) noexcept { forgets_at_ = now + memory; }
   /// A process at this address uses the id. The address is none if it is not known.
   void on_twin(const node_id& id, const endpoint& other, time_point now) {
     if (!since_) since_ = now;
@@ -34,9 +32,10 @@ public:
       since_.reset();
       conflict_.reset();
     }
-    if (!forgets_at_ || !step.has_reached(*forgets_at_)) return;
-    forgets_at_.reset();
-    step.act(action::store_twin{});
+    if (!forgets_at_) forgets_at_ = step.now + memory;
+    if (has_forgotten_ || !step.settings.has_directory || !step.has_reached(*forgets_at_)) return;
+    has_forgotten_ = true;
+    step.act(action::forget_displacement{});
   }
   [[nodiscard]] const std::optional<chain_conflict>& conflict() const noexcept { return conflict_; }
 
@@ -44,6 +43,7 @@ private:
   std::optional<time_point> since_;
   time_point last_{};
   std::optional<time_point> forgets_at_;
+  bool has_forgotten_ = false;
   std::optional<chain_conflict> conflict_;
 };
 

@@ -336,8 +336,8 @@ void action_runner::perform(action::want_replicas& what) {
   modules_.replica->set_replicas_wanted(what.count);
 }
 
-void action_runner::perform(action::store_twin& what) {
-  life_.note_twin(what.at);
+void action_runner::perform(action::forget_displacement& /*what*/) {
+  life_.forget_displacement();
 }
 
 // --- the shards ---

@@ -74,7 +74,7 @@ private:
   void perform(action::write_size& what);
   void perform(action::store_size& what);
   void perform(action::want_replicas& what);
-  void perform(action::store_twin& what);
+  void perform(action::forget_displacement& what);
   void perform(action::call_shards& what);
   void perform(action::leave_shards& what);
 

@@ -54,22 +54,32 @@ std::string explain_clone(const node_config& node, const endpoint& original) {
          "this older copy";
 }
 
+std::string explain_repeated_displacement(const node_config& node) {
+  return "another process with the id " + to_string(node.id) +
+         " has twice taken this node's place, so one of them runs on a copy of the other's directory; this process "
+         "does not start. To add a node, use an empty directory. To go on with this one, stop the other process, and "
+         "remove the file " +
+         node.directory + "/address";
+}
+
 }  // namespace
 
 void clone_guard::check(const node_modules& modules, const std::function<void(std::error_code)>& done) {
-  const stored_address last = modules.config.directory.empty() ? stored_address{} : modules.directory->last_address();
-  stored_ = last.at;
-  if (last.is_clone) {
-    modules.log(log_level::error, explain_clone(modules.config, stored_));
+  if (!modules.config.directory.empty()) stored_ = modules.directory->last_address();
+  if (!may_start_with(stored_.mark)) {
+    modules.log(log_level::error, stored_.mark == directory_mark::clone
+                                      ? explain_clone(modules.config, stored_.at)
+                                      : explain_repeated_displacement(modules.config));
     return done(errc::node_id_in_use);
   }
-  if (stored_.is_none() || is_vacant_here(on_strand_.strand(), stored_)) return done({});
-  probe_ = std::make_shared<original_probe_driver>(modules.executor, modules.config, stored_);
+  if (stored_.at.is_none() || is_vacant_here(on_strand_.strand(), stored_.at)) return done({});
+  probe_ = std::make_shared<original_probe_driver>(modules.executor, modules.config, stored_.at);
   const auto ended = [this, &modules, done](std::error_code error) {
     probe_.reset();
     if (error == errc::node_id_in_use) {
-      modules.log(log_level::error, explain_clone(modules.config, stored_));
-      write(modules, {stored_, true});  // a supervisor would otherwise retry until the original restarts
+      modules.log(log_level::error, explain_clone(modules.config, stored_.at));
+      stored_.mark = directory_mark::clone;  // a supervisor would otherwise retry until the original restarts
+      write(modules);
     }
     done(error);
   };
@@ -77,17 +87,21 @@ void clone_guard::check(const node_modules& modules, const std::function<void(st
 }
 
 void clone_guard::store_address(const node_modules& modules, const endpoint& at) {
-  if (modules.config.directory.empty() || at.is_none() || at.is_any() || std::exchange(stored_, at) == at) return;
-  write(modules, {at});
+  if (!at.is_none() && !at.is_any() && std::exchange(stored_.at, at) != at) write(modules);
 }
 
-void clone_guard::store_twin(const node_modules& modules, const endpoint& at) {
-  if (!modules.config.directory.empty() && std::exchange(twin_, at) != at)
-    write(modules, {at.is_none() ? stored_ : at});
+void clone_guard::store_displacement(const node_modules& modules) {
+  stored_.mark = after_displacement(stored_.mark);
+  write(modules);
 }
 
-void clone_guard::write(const node_modules& modules, const stored_address& last) {
-  file_.run(modules.directory->address_writer(last), on_strand_([&modules](std::error_code error) {
+void clone_guard::forget_displacement(const node_modules& modules) {
+  if (std::exchange(stored_.mark, directory_mark::none) != directory_mark::none) write(modules);
+}
+
+void clone_guard::write(const node_modules& modules) {
+  if (modules.config.directory.empty()) return;
+  file_.run(modules.directory->address_writer(stored_), on_strand_([&modules](std::error_code error) {
               if (!error) return;
               modules.log(log_level::warning,
                           "directory " + modules.config.directory +

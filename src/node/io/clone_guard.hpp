@@ -23,24 +23,24 @@ public:
   clone_guard& operator=(const clone_guard&) = delete;
   ~clone_guard() { stop(); }
 
-  /// Call this before any module starts. `done` receives `errc::node_id_in_use` if the original runs, or ran
-  /// at an earlier start.
+  /// Call this before any module starts. `done` receives `errc::node_id_in_use` if the original runs, or if the
+  /// directory has a mark that forbids the start.
   void check(const node_modules& modules, const std::function<void(std::error_code)>& done);
   /// Stores the address at which the node is a member, if it has changed.
   void store_address(const node_modules& modules, const endpoint& at);
-  /// Stores the address of another process with this node's id instead, so that the next start probes that one.
-  void store_twin(const node_modules& modules, const endpoint& at);
+  /// Records that another process has taken this node's place.
+  void store_displacement(const node_modules& modules);
+  void forget_displacement(const node_modules& modules);
   /// Ends the probe. Blocks until the address is stored, or the disk hangs.
   void stop();
 
 private:
-  void write(const node_modules& modules, const stored_address& last);
+  void write(const node_modules& modules);
 
   const strand_handlers& on_strand_;
   net::disk_calls file_;
   std::shared_ptr<net::driver_base> probe_;
-  endpoint stored_;
-  endpoint twin_;
+  stored_address stored_;
 };
 
 }  // namespace artillery::detail

@@ -24,6 +24,9 @@ namespace fs = std::filesystem;
 
 namespace {
 
+/// What follows the address in the file `address`, by `directory_mark`.
+constexpr std::array<std::string_view, 4> lines_of_marks{"\n", "\ndisplaced\n", "\ndisplaced again\n", "\nclone\n"};
+
 constexpr std::size_t id_digits = 32;
 constexpr std::size_t id_file_size_max = 256;
 constexpr std::array log_folders{"/chain", "/alone", "/restored", "/root"};
@@ -219,9 +222,8 @@ std::function<std::error_code()> node_directory::writer_of(const joined_chain& c
 }
 
 std::function<std::error_code()> node_directory::address_writer(const stored_address& last) const {
-  return [lock = lock_, file = path_ + "/address", text = to_string(last.at) + (last.is_clone ? "\nclone\n" : "\n")] {
-    return net::replace_file(file, text);
-  };
+  const std::string text = to_string(last.at) + std::string{lines_of_marks[static_cast<std::size_t>(last.mark)]};
+  return [lock = lock_, file = path_ + "/address", text] { return net::replace_file(file, text); };
 }
 
 std::function<std::error_code()> node_directory::register_writer(const std::string& name, bytes content) const {
@@ -242,8 +244,11 @@ stored_address node_directory::last_address() const {
   std::vector<std::byte> content;
   if (net::read_file(path_ + "/address", file_size_max, content)) return {};
   const std::string_view text = as_text(content);
-  return {parse_endpoint(text.substr(0, text.find('\n'))).value_or(endpoint{}),
-          text.find("\nclone\n") != std::string_view::npos};
+  stored_address last{parse_endpoint(text.substr(0, text.find('\n'))).value_or(endpoint{})};
+  for (std::size_t i = 0; i < lines_of_marks.size(); ++i) {
+    if (text.find(lines_of_marks[i]) != std::string_view::npos) last.mark = static_cast<directory_mark>(i);
+  }
+  return last;
 }
 
 }  // namespace artillery::detail

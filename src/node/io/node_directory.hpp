@@ -12,6 +12,7 @@
 #include "artillery/node_id.hpp"
 #include "net/file/locked_directory.hpp"
 #include "node/joined_chain.hpp"
+#include "node/procedures/directory_mark.hpp"
 
 namespace artillery::detail {
 
@@ -20,8 +21,8 @@ inline constexpr const char* private_mark_name = "/chain.private";
 
 /// The content of the file `address`.
 struct stored_address {
-  endpoint at{};          ///< of the membership of the last process that used the directory; none if that is not known
-  bool is_clone = false;  ///< that process went on with another copy of the directory
+  endpoint at{};  ///< of the membership of the last process that used the directory; none if that is not known
+  directory_mark mark = directory_mark::none;
 };
 
 /// Stores what must survive the process: the node's id, in the file `node`, and its vote, in `register`. The file

@@ -194,8 +194,8 @@ void node_impl::stop(std::error_code why) {
   events_->queue.close(end);
   calls_.end_all(end, errc::not_running);
   stopped_by_ = why;
-  if (modules_.chains == nullptr) return life_.stop();
-  modules_.chains->stop([this] { life_.stop(); });
+  if (modules_.chains == nullptr) return life_.stop(why);
+  modules_.chains->stop([this, why] { life_.stop(why); });
 }
 
 /// From here on, another node can use the directory and the ports.

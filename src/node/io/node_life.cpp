@@ -94,6 +94,7 @@ void node_life::start_when_possible() {
 /// If a module fails to come up, its `async_run` reports the reason.
 void node_life::start_modules() {
   notify_.waits({});
+  has_started_modules_ = true;
   for (const std::string& each : modules_->unused_logs()) modules_->log(log_level::warning, explain_unused_log(each));
   // Other modules may choose any free port. They must not take the one that is configured for membership.
   membership_port_ = hold_port(on_strand_.strand(), modules_->config.bind);
@@ -161,9 +162,11 @@ void node_life::run(Module& module, asio::cancellation_signal& cancellation,
   module.async_run(asio::bind_cancellation_slot(cancellation.slot(), on_strand_.even_if_stopped(ended)));
 }
 
-void node_life::stop() {
+void node_life::stop(std::error_code why) {
   is_stopping_ = true;
   timer_.cancel();
+  // Before the modules start, this error comes from the guard itself.
+  if (why == errc::node_id_in_use && has_started_modules_) clone_guard_.store_displacement(*modules_);
   clone_guard_.stop();
   membership_port_.reset();
   for (asio::cancellation_signal* each :

@@ -34,11 +34,10 @@ public:
   void replica_is_up();
   /// The node is a member at this address.
   void note_address(const endpoint& at) { clone_guard_.store_address(*modules_, at); }
-  /// See `action::store_twin`.
-  void note_twin(const endpoint& at) { clone_guard_.store_twin(*modules_, at); }
+  void forget_displacement() { clone_guard_.forget_displacement(*modules_); }
   /// Runs a client until it is destroyed, or the node stops.
   void run_client(replication::client& client);
-  void stop();
+  void stop(std::error_code why);
 
 private:
   void start_when_possible();
@@ -59,6 +58,7 @@ private:
   bool has_waited_ = false;
   bool is_replica_up_ = false;
   bool is_register_up_ = false;
+  bool has_started_modules_ = false;
   bool has_started_membership_ = false;
   std::optional<discovery::event> first_discovery_;  ///< shows that the port of discovery is open
   std::shared_ptr<void> membership_port_;            ///< keeps the configured port free until membership starts

@@ -12,6 +12,7 @@
 
 #include "artillery/node/types.hpp"
 #include "node/life_cycle/lineage.hpp"
+#include "node/procedures/directory_mark.hpp"
 #include "node/size_record.hpp"
 #include "replication/register/voter_state.hpp"
 #include "sim/protocols/replica_disk.hpp"
@@ -36,7 +37,7 @@ struct simulated_directory {
   std::uint64_t genesis = 0;                     ///< the file `register/joined`
   detail::size_record size;                      ///< the file `register/size`
   detail::lineage lineage;                       ///< the file `register/lineage`
-  endpoint twin_at;                              ///< the file `address`, after `action::store_twin`
+  detail::directory_mark mark{};                 ///< in the file `address`
   std::shared_ptr<replica_disk> log;             ///< the folder `chain`; null: there is none
   bool is_marked = false;                        ///< the file `chain.private`
   bool has_backup = false;                       ///< `log` is still the folder `restored`

@@ -118,7 +118,7 @@ private:
   void perform(const detail::action::want_replicas& what);
   void perform(const detail::action::serve_calls& /*what*/) { is_serving_ = true; }
   void perform(const detail::action::refuse_calls& what) { refuses_calls_ = what.refuses; }
-  void perform(const detail::action::store_twin& what) { machine_.directory.twin_at = what.at; }
+  void perform(const detail::action::forget_displacement& /*what*/) { machine_.directory.mark = {}; }
   void perform(const detail::action::call_shards& what) { chains_->call(what); }
   void perform(const detail::action::leave_shards& what) { chains_->leave(what.notice); }
   // The simulated nodes have no keys, and UDP passes wherever TCP does.

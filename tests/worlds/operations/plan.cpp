@@ -43,7 +43,7 @@ constexpr std::array<step_odds, 28> odds_of_steps{{
     {step_kind::full_disk, 10, fault_family::disk},
     {step_kind::machine_fails, 25, fault_family::crash},
     {step_kind::entry_fails, 15, fault_family::crash},
-    {step_kind::twin, 4, fault_family::restart},
+    {step_kind::twin, 8, fault_family::restart},
     {step_kind::new_address, 15, fault_family::restart},
     {step_kind::damaged_store, 5, fault_family::disk},
     {step_kind::lost_disk, 12, fault_family::disk},

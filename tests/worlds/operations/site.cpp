@@ -137,12 +137,7 @@ void site::supervise() {
 /// The manual warns that `expect` empty nodes bootstrap a chain of their own if they do not reach the existing one.
 bool site::may_start(const host_record& which) {
   if (which.role == host_role::unused || which.down_until > now()) return false;
-  // Stands for `original_probe`.
-  const auto is_its_twin = [&](const host_record& each) {
-    return each.is_awake() && each.at.directory.id == which.at.directory.id &&
-           each.at.at(machine::port::membership) == which.at.directory.twin_at;
-  };
-  if (std::ranges::any_of(hosts, is_its_twin)) return false;
+  if (!detail::may_start_with(which.at.directory.mark)) return false;
   if (knows_chain(which.at.directory) || chosen_view({}).epoch == 0) return true;
   const auto is_new = [](const host_record& each) {
     return each.at.process != nullptr && !knows_chain(each.at.directory);
@@ -152,7 +147,6 @@ bool site::may_start(const host_record& which) {
 
 /// The process has ended by itself.
 void site::on_exit(host_record& which) {
-  constexpr std::size_t evictions_max = 3;
   which.has_process = false;
   if (which.role == host_role::restarting) {
     which.role = host_role::member;
@@ -165,8 +159,9 @@ void site::on_exit(host_record& which) {
   } else {
     cluster.note("evictions", which.at);
     which.down_until = now() + 2s;  // as in the packaged service
-    const bool has_twin = std::ranges::count(hosts, host_role::twin, &host_record::role) != 0;
-    if (++evictions_ > evictions_max && has_twin)
+    // Each of the processes may lose twice, but one of them stays.
+    const auto twins = static_cast<std::size_t>(std::ranges::count(hosts, host_role::twin, &host_record::role));
+    if (++evictions_ > 2 * twins + 1 && twins != 0)
       verdicts.breach(promise::identity, which.name() + " and its twin keep evicting each other");
   }
 }
