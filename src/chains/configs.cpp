@@ -71,7 +71,6 @@ settings settings_of(const config& chains, const node_config& node) {
 
 replication::replica_config replica_config_of(const node_config& node, const action::start_replica& what) {
   replication::replica_config config = detail::replica_config_of(node, what.incarnation);
-  config.awaits_comparison = false;  // `table_guard` notices a reverted disk
   config.chain = replication::chain_share{what.chain, node.chains.count}.number();
   config.is_always_busy = false;
   config.is_one_of_many = true;

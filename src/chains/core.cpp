@@ -29,7 +29,7 @@ constexpr const char* refused_root_text =
 
 /// A halted node looks for a rebuilt table at this interval.
 constexpr duration halted_poll_interval = std::chrono::milliseconds{250};
-/// A rebuild must not overlook the members that a node has not met yet after its start.
+/// A rebuild or a restart must not overlook the members that a node has not met yet after its start.
 constexpr duration members_known_after = std::chrono::seconds{3};
 constexpr duration own_tag_interval = std::chrono::milliseconds{100};
 constexpr duration retry_interval = std::chrono::seconds{1};
@@ -89,6 +89,7 @@ void core::ask(replica_question next, std::uint64_t stored_epoch) {
 void core::on_survey(call_id call, std::error_code error, const std::vector<membership::answer>& answers) {
   calls_.on_answers(call, error, answers);
   replicas_.on_answers(call, answers);
+  restarts_.on_answers(call, answers);
   if (rebuild_) rebuild_->on_answers(call, answers);
   if (call / witness_calls != 1) return;
   std::vector<std::pair<node_id, std::string>> texts;
@@ -146,6 +147,7 @@ void core::update(const facts& now, output& out) {
   }
   departure_.update(copy_, hosts_, has_table, at);
   if (halt_.empty() && settings_.hosts_replicas) host_replicas(at);
+  if (halt_.empty()) restarts_.update(table(), hosts_, started_at_ + members_known_after, at);
   if (settings_.hosts_replicas) report_to_planner(at);
   if (has_new_copy) note_drained();
   if (plans) planner_.update(copy_, hosts_, has_news, at);

@@ -19,6 +19,7 @@
 #include "chains/placement/own_row.hpp"
 #include "chains/placement/planner.hpp"
 #include "chains/placement/replica_host.hpp"
+#include "chains/placement/restart_comparison.hpp"
 #include "chains/placement/restored_chains.hpp"
 #include "chains/placement/service_record.hpp"
 #include "chains/rebuild/rebuild_call.hpp"
@@ -136,6 +137,7 @@ private:
   replica_host replicas_;
   replica_swaps swaps_;
   restored_chains restored_;
+  restart_comparison restarts_;
   departure departure_;
   operator_calls calls_;
   table_writes table_writes_;

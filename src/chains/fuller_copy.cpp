@@ -10,14 +10,6 @@ namespace artillery::chains {
 
 namespace {
 
-/// Returns an empty report if the node has no replica of the chain.
-replica_report report_from(const node_id& node, std::size_t chain, const survey_answers& answers) {
-  const auto all = answers.find(node);
-  if (all == answers.end()) return {};
-  const auto found = std::ranges::find(all->second, chain, &replica_report::chain);
-  return found == all->second.end() ? replica_report{} : *found;
-}
-
 /// A node that cannot report its copy may have the best one.
 std::optional<held_copy> fuller_than(const replica_report& own, std::size_t chain, const node_id& self,
                                      const survey_answers& answers, const std::vector<host_status>& hosts) {

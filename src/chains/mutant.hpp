@@ -39,9 +39,10 @@ enum class chains_mutation : std::uint8_t {
   freezes_repairs,       ///< no replica is replaced while a third of the nodes are absent
   leaves_last_copy,      ///< a node leaves with the last copy of a chain, although another node could take it
   // `./dev sim operations` finds the following ones.
-  forgives_crash_loop,     ///< a node that returns again and again keeps its shards
-  plans_without_room,      ///< the planner and a drain ignore whether a disk has room for a copy
-  settles_with_kept_copy,  ///< a drain counts as finished while its node has the only copy of a lost shard
+  forgives_crash_loop,        ///< a node that returns again and again keeps its shards
+  plans_without_room,         ///< the planner and a drain ignore whether a disk has room for a copy
+  restarts_shard_uncompared,  ///< the last replica restarts its shard without asking the other nodes
+  settles_with_kept_copy,     ///< a drain counts as finished while its node has the only copy of a lost shard
 };
 
 inline constexpr std::size_t chains_mutations = static_cast<std::size_t>(chains_mutation::settles_with_kept_copy) + 1;

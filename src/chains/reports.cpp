@@ -27,7 +27,8 @@ node_report report_of(const facts& here) {
                       own.failure.empty() && now.view.epoch == 0,
                       has_copy ? replication::version{now.last_epoch, now.last} : replication::version{},
                       is_replica && now.is_storage_blocked(),
-                      is_listed_on_disk && now.is_passive && own.failure.empty() && !now.is_storage_blocked()});
+                      is_listed_on_disk && now.is_passive && own.failure.empty() && !now.is_storage_blocked(),
+                      has_copy ? now.commit : 0});
   }
   return report;
 }
@@ -46,10 +47,12 @@ bytes encode_report(const node_report& report) {
     out.put(static_cast<std::uint8_t>(each.is_disk_blocked));
   }
   for (const replica_report& each : report) out.put(static_cast<std::uint8_t>(each.is_returning));
+  for (const replica_report& each : report) out.put_varint(each.commit);
   return bytes::copy(encoded);
 }
 
-/// An answer of 0.3 ends after the first list, and one of 0.4 after the second. Later releases may append more.
+/// An answer of 0.3 ends after the first list, one of 0.4 after the second, and one of 0.5 after the third. Later
+/// releases may append more.
 std::optional<node_report> decode_report(bytes_view in) {
   detail::reader body{in};
   node_report report(body.take_count(replication::chains_max, 6));
@@ -70,6 +73,9 @@ std::optional<node_report> decode_report(bytes_view in) {
   if (body.left() != 0) {
     for (replica_report& each : report) each.is_returning = body.take<bool>();
   }
+  if (body.left() != 0) {
+    for (replica_report& each : report) each.commit = body.take_varint();
+  }
   return body.failed() ? std::nullopt : std::optional{std::move(report)};
 }
 
@@ -81,12 +87,19 @@ survey_answers decode_answers(const std::vector<membership::answer>& answers) {
   return all;
 }
 
+replica_report report_from(const node_id& node, std::size_t chain, const survey_answers& answers) {
+  const auto all = answers.find(node);
+  if (all == answers.end()) return {};
+  const auto found = std::ranges::find(all->second, chain, &replica_report::chain);
+  return found == all->second.end() ? replica_report{} : *found;
+}
+
 detail::peer_reports surveyed_reports(std::size_t chain, const survey_answers& answers) {
   detail::peer_reports reports;
   for (const auto& [id, replicas] : answers) {
     const auto found = std::ranges::find(replicas, chain, &replica_report::chain);
     if (found == replicas.end()) continue;
-    // The answer has no commit, so any record may be committed.
+    // After a power cut, a log may not show that its last records were committed.
     const replication::version last = found->last.value_or(replication::version{});
     reports[id] = {.is_blocked = found->is_disk_blocked,
                    .epoch = found->has_failed ? 0 : found->epoch,

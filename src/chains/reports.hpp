@@ -22,6 +22,8 @@ inline constexpr std::string_view survey_topic = "artillery.chains";
 /// Ignores malformed answers.
 [[nodiscard]] survey_answers decode_answers(const std::vector<membership::answer>& answers);
 
+/// Returns an empty report if the node has no replica of the chain, or has not answered.
+[[nodiscard]] replica_report report_from(const node_id& node, std::size_t chain, const survey_answers& answers);
 /// Returns the reports of the nodes that have a replica of this chain.
 [[nodiscard]] detail::peer_reports surveyed_reports(std::size_t chain, const survey_answers& answers);
 /// Returns what the tags and the table show of `self` and of the present nodes. It lacks the positions of their copies.

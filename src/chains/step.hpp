@@ -185,6 +185,7 @@ struct replica_report {
   std::optional<replication::version> last{};
   bool is_disk_blocked = false;
   bool is_returning = false;  ///< its disk has all that the view has committed, so it can restart the chain (R14)
+  std::uint64_t commit = 0;   ///< newest record of its copy that it knows to be committed
 };
 using node_report = std::vector<replica_report>;
 using survey_answers = std::map<node_id, node_report>;

@@ -66,8 +66,9 @@ room operations_with_mutants() {
                node::keeps_one_copy, node::bare_voter_goes, node::votes_wait_for_copy, node::ignores_nomination,
                node::waits_before_restart, node::recovers_past_silence, node::restarts_uncompared, node::forgets_twin,
                node::skips_root_confirmation});
-  add(artillery::chains::chains_mutation_names, std::set{shards::leaves_last_copy, shards::forgives_crash_loop,
-                                                         shards::plans_without_room, shards::settles_with_kept_copy});
+  add(artillery::chains::chains_mutation_names,
+      std::set{shards::leaves_last_copy, shards::forgives_crash_loop, shards::plans_without_room,
+               shards::restarts_shard_uncompared, shards::settles_with_kept_copy});
   add(artillery::replication::mutation_names,
       std::set{chain::no_lease_check, chain::unknown_said_as_failed, chain::new_copy_takes_all_room});
   add(artillery::membership::mutation_names,
