@@ -43,7 +43,9 @@ void table_checks::before_write(const chains::table_write& what) {
     if (each.value) rows.push_back({each.key, *each.value});
     if (!each.value) erased_.insert(each.key);
   }
-  if (const chains::table_rows next = chains::decode_rows(rows, {}); next.cluster.is_rebuilt()) check_rebuild(next);
+  // A later resize writes the same row, but names no sources.
+  const chains::table_rows next = chains::decode_rows(rows, {});
+  if (next.cluster.is_rebuilt() && !next.sources.empty()) check_rebuild(next);
 }
 
 void table_checks::check_rebuild(const chains::table_rows& next) {

@@ -24,7 +24,7 @@ std::vector<expected_failure> failures_of_chains() {
        "The client sends its oldest write first, even if no time is left for the answer.",
        10877},
       {"large_packets_block_writes",
-       {promise::failover},
+       {promise::failover, promise::copies},
        large_packets_lost,
        "No rule removes or repairs a host whose path loses only large packets.",
        10297},

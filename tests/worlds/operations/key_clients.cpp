@@ -56,8 +56,9 @@ key_clients::key_clients(site& where, chain_choice chain)
 
 void key_clients::tick() {
   constexpr std::uint64_t kinds = 4;
-  if (turn_ % kinds == 0 || current_ == nullptr || current_->at.process == nullptr)
-    current_ = site_.next_running(current_);
+  // Each host gets every kind of call, also if the one before it has ended during its turn.
+  if (current_ == nullptr || current_->at.process == nullptr) turn_ = 0;
+  if (turn_ % kinds == 0) current_ = site_.next_running(current_);
   if (current_ == nullptr) return;
   host_record& at = *current_;
   const std::string shared = "shared/" + std::to_string(random_.below(3)) + tag_;

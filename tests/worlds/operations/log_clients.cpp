@@ -35,7 +35,8 @@ log_clients::log_clients(site& where)
 }
 
 void log_clients::tick() {
-  if (turn_ % 2 == 0 || current_ == nullptr || current_->at.process == nullptr) current_ = site_.next_running(current_);
+  if (current_ == nullptr || current_->at.process == nullptr) turn_ = 0;
+  if (turn_ % 2 == 0) current_ = site_.next_running(current_);
   if (current_ == nullptr) return;
   host_record& at = *current_;
   // The program exits when its log has ended, and the supervisor starts it again.

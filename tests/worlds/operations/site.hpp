@@ -44,7 +44,8 @@ struct host_record {
   time_point silent_from{};   ///< beginning of its last time without a process or without a working network
   time_point silent_until{};  ///< the end of that; the present while it lasts
   time_point firewalled_until{};
-  time_point moved_at{};  ///< last change of its address
+  time_point moved_at{};      ///< last change of its address
+  std::size_t evictions = 0;  ///< of processes with its present directory
 
   /// Whether its process runs and is not paused.
   [[nodiscard]] bool is_awake() const noexcept { return at.process != nullptr && !at.process->modules().is_paused(); }
@@ -136,7 +137,6 @@ private:
   std::optional<chains_site> shards_;
   std::map<node_id, destruction> destroyed_;
   time_point faults_until_{};
-  std::size_t evictions_ = 0;
 };
 
 }  // namespace artillery::sim::operations
