@@ -531,6 +531,8 @@ void core::flush(const step_context& given, bool keeps_writes) {
   attached_.poll(ledger_, step);
   if (!attached_.is_attached()) callers_.refuse_open(step);
   reads_.confirm_epoch(authority_, step);
+  // A learner proposes no view, and the tail promotes only one that it reaches.
+  if (place_.take_outdated_listing()) give_up_place(step);
   if (place_.is_learner()) catch_up_.report_position(links_.to_tail(), ledger_, persistence_.disk(), step);
   if (persistence_.is_copying()) persistence_.continue_copy(ledger_, next_copy_, step);
   if (backup_.is_under_way()) backup_.flush(ledger_, reads_.unconfirmed(), next_copy_, step);
@@ -1290,7 +1292,7 @@ void core::compare_logs(const welcome& peer, const replica_step& step) {
   if (restart_.is_proven_damaged(peer, authority_, place_)) give_up_place(step);
 }
 
-/// This passive replica lacks committed records, so the chain must not continue with it.
+/// The chain must not continue with this member as the view lists it. It joins again under a new name.
 void core::give_up_place(const replica_step& step) {
   place_.end_passivity();
   place_.remove();

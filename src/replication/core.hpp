@@ -129,6 +129,7 @@ public:
     upkeep_.note_change();
   }
   /// The others reach this node at another address from now on. If it is a replica, it proposes a view that says so.
+  /// A learner joins again.
   void move(const endpoint& listens_at) noexcept {
     place_.move(listens_at);
     upkeep_.note_change();

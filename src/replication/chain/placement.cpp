@@ -1,5 +1,6 @@
 #include "replication/chain/placement.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/assert.hpp"
@@ -100,6 +101,14 @@ void placement::begin_anew(std::uint64_t incarnation) {
 void placement::move(const endpoint& listens_at) noexcept {
   if (!listens_at_.is_none()) listens_at_ = listens_at;  // a retired node stays retired
   has_moved_ = true;
+}
+
+bool placement::take_outdated_listing() noexcept {
+  const auto is_outdated = [this](const member& each) { return each.id == self_ && each.at != listens_at_; };
+  if (!has_moved_ || listens_at_.is_none() || !is_learner() || std::ranges::none_of(view_.learners, is_outdated))
+    return false;
+  has_moved_ = false;
+  return true;
 }
 
 std::optional<replication::view> placement::step_after_move() {

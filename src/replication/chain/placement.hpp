@@ -143,6 +143,8 @@ public:
   /// Returns a view with the address of this replica, if the view in force has another one. New links are opened to the
   /// address in the view. In the first epoch it waits, since only the head may end that one.
   [[nodiscard]] std::optional<replication::view> step_after_move();
+  /// Returns true once if the view lists this learner at a former address.
+  [[nodiscard]] bool take_outdated_listing() noexcept;
 
   void hash(detail::state_hash& into, time_point now, hash_scope scope) const;
 
