@@ -115,6 +115,7 @@ struct machine {
   bool has_closed_port = false;  ///< the replicas of its data chains accept no connections
   bool speaks_0_4 = false;       ///< its node sends and understands only what that release does
   std::uint8_t address = 0;
+  std::size_t displacements = 0;          ///< processes that another one with their node id has ended
   bool is_in_service = true;              ///< false: not added yet, or lost for good
   std::shared_ptr<node_process> process;  ///< null: no node runs
 

@@ -157,8 +157,10 @@ void node_process::carry_out(detail::node_output output) {
     auto call = calls_.extract(each.call);
     if (!call.empty()) modules_.post([done = std::move(call.mapped()), each] { done(each); });
   }
-  if (output.stop == errc::node_id_in_use)
+  if (output.stop == errc::node_id_in_use) {
     machine_.directory.mark = detail::after_displacement(machine_.directory.mark);
+    ++machine_.displacements;
+  }
   has_stopped_ = output.stop.has_value();
   has_stopped_ ? notify_.on_stop() : update_soon();
 }

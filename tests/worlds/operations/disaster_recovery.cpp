@@ -66,6 +66,7 @@ void recover_cluster(site& where, clients& users, faults& injected) {
         continue;
       }
       where.cluster.note("recoveries", at->at);
+      where.note_fault();  // the loss has lasted until now
       // With a log, a complete state machine counts for more than later keys.
       if (!users.log) check_recovered_keys(where, keys, *at);
       return;

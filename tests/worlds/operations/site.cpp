@@ -159,8 +159,7 @@ void site::on_exit(host_record& which) {
   } else {
     cluster.note("evictions", which.at);
     which.down_until = now() + 2s;  // as in the packaged service
-    if (++which.evictions > 2 &&
-        !hosts_where([](const host_record& each) { return each.role == host_role::twin; }).empty())
+    if (which.at.displacements > 2)
       verdicts.breach(promise::identity, which.name() + " and its twin keep evicting each other");
   }
 }
@@ -224,7 +223,7 @@ void site::destroy_directory(host_record& which, const destruction& why) {
   const node_id former = which.at.directory.id;
   cluster.lose_directory(which.at);
   which.at.ailments = {};
-  which.evictions = 0;
+  which.at.displacements = 0;
   const auto has_it = [&former](const host_record& each) { return each.at.directory.id == former; };
   if (hosts_where(has_it).empty()) destroyed_.emplace(former, destruction{why.allowed_by, now()});
   on_destroyed(why);
@@ -235,7 +234,7 @@ void site::put_directory(host_record& which, const simulated_directory& image) {
   cluster.put_back(which.at, image);
   if (const auto& log = which.at.directory.log) which.at.place_on_disk({}, *log);
   for (const auto& [chain, folder] : which.at.directory.chains) which.at.place_on_disk(chain, *folder.log);
-  which.evictions = 0;
+  which.at.displacements = 0;
   rollbacks.push_back(std::max(now(), which.down_until));
 }
 

@@ -44,8 +44,7 @@ struct host_record {
   time_point silent_from{};   ///< beginning of its last time without a process or without a working network
   time_point silent_until{};  ///< the end of that; the present while it lasts
   time_point firewalled_until{};
-  time_point moved_at{};      ///< last change of its address
-  std::size_t evictions = 0;  ///< of processes with its present directory
+  time_point moved_at{};  ///< last change of its address
 
   /// Whether its process runs and is not paused.
   [[nodiscard]] bool is_awake() const noexcept { return at.process != nullptr && !at.process->modules().is_paused(); }
