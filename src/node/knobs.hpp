@@ -15,6 +15,8 @@ using namespace std::chrono_literals;
 inline constexpr timer_knob newcomers_wait{"newcomers_wait", 5s, {2s, 20s}};
 /// How long the last copy on a disk waits for a chain that can admit no successor. It only adds a wait.
 inline constexpr timer_knob stuck_chain_wait{"stuck_chain_wait", leave_options::default_timeout, {10s, 2min}};
+/// How long a needed voter does so. The nodes read the view several times in this time.
+inline constexpr timer_knob outdated_view_wait{"outdated_view_wait", 2s, {2s, 10s}};
 /// Time for the entries that a leaving leader has accepted. No event reports the end of its term.
 inline constexpr timer_knob resignation_max{"resignation_max", 10s, {50ms, 20s}};
 /// Maximum time for leaving, once the node no longer waits for another copy.
@@ -34,7 +36,7 @@ inline constexpr capacity_knob surveyed_by_name_max{"surveyed_by_name_max", 24, 
 inline constexpr capacity_knob named_members_max{"named_members_max", 32, {1, 6}};
 
 inline constexpr auto all = std::to_array<const knob_range*>(
-    {&newcomers_wait, &stuck_chain_wait, &resignation_max, &going_max, &unseen_settle, &kept_absence_max,
-     &hand_over_pause_max, &resize_rounds_max, &surveyed_by_name_max, &named_members_max});
+    {&newcomers_wait, &stuck_chain_wait, &outdated_view_wait, &resignation_max, &going_max, &unseen_settle,
+     &kept_absence_max, &hand_over_pause_max, &resize_rounds_max, &surveyed_by_name_max, &named_members_max});
 
 }  // namespace artillery::detail::knobs

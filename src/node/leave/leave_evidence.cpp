@@ -103,16 +103,22 @@ release_verdict leave_evidence::judge(const survey_result& peers, node_step& ste
   return verdict;
 }
 
-chain_outlook leave_evidence::outlook_of(const survey_result& peers, node_step& step) const {
+chain_outlook leave_evidence::outlook_of(const survey_result& peers, node_step& step) {
   const replication::view& chain = step.newest_view();
   const auto is_there = [&](const node_id& who) { return step.lives.is_present(who) || peers.earlier.contains(who); };
   const auto may_vote = [&](const auto& each) { return is_there(each.id.node) && !step.lives.has_lost_vote(each); };
   const auto may_serve = [&](const auto& each) { return is_there(each.id.node) && !step.has_lost_data; };
   const std::vector<replication::member>& voters = needed_nodes(chain);
   if (2 * std::ranges::count_if(voters, may_vote) > std::ssize(voters) &&
-      std::ranges::any_of(chain.replicas, may_serve))
+      std::ranges::any_of(chain.replicas, may_serve)) {
+    stuck_since_.reset();
     return chain_outlook::can_change;
-  const bool has_waited = step.has_reached(since_ + knobs::stuck_chain_wait.value());
+  }
+  const time_point since = stuck_since_.value_or(step.now);
+  stuck_since_ = since;
+  if (!knobs::outdated_view_wait.reached_if(step.has_reached(since + knobs::outdated_view_wait.value())))
+    return chain_outlook::is_in_doubt;
+  const bool has_waited = step.has_reached(since + knobs::stuck_chain_wait.value());
   return knobs::stuck_chain_wait.reached_if(has_waited) ? chain_outlook::is_stuck : chain_outlook::may_return;
 }
 

@@ -37,9 +37,10 @@ private:
 
   [[nodiscard]] std::vector<node_id> nodes_to_ask(const node_step& step) const;
   [[nodiscard]] release_verdict judge(const survey_result& peers, node_step& step) const;
-  [[nodiscard]] chain_outlook outlook_of(const survey_result& peers, node_step& step) const;
+  [[nodiscard]] chain_outlook outlook_of(const survey_result& peers, node_step& step);
 
   time_point since_;
+  std::optional<time_point> stuck_since_;
   call_survey survey_;
   scope scope_ = scope::view;
   std::optional<std::uint64_t> asked_in_;  ///< epoch of the view in which the last `ask_again` was made

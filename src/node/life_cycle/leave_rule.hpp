@@ -16,8 +16,9 @@ enum class leave_manner : std::uint8_t {
 /// Whether a successor could still be admitted, or get a vote.
 enum class chain_outlook : std::uint8_t {
   can_change,
-  may_return,  ///< it cannot, but the leave has just begun: see `knobs::stuck_chain_wait`
-  is_stuck     ///< all replicas or the majority of the voters are gone, or the table has never answered this call
+  is_in_doubt,  ///< it seems unable to, but the view may be outdated: see `knobs::outdated_view_wait`
+  may_return,   ///< it has been unable to for a short time: see `knobs::stuck_chain_wait`
+  is_stuck      ///< all replicas or the majority of the voters are gone, or the table has never answered this call
 };
 
 struct leave_case {
