@@ -37,6 +37,12 @@ void report_drained_nodes(node_step& step) {
                            (votes ? "votes in" : "has a replica of") +
                            " the root (if this lasts, start another node with a directory, or resize the root)");
   }
+  for (const node_id& each : chain.kept_out) {
+    if (!lists_node(chain.voters, each) || std::ranges::count(step.facts.drained, each) != 0) continue;
+    step.pending.push_back(
+        step.lives.name_of(each) +
+        " is drained, but still votes (if this lasts, start another node with a directory, or resize)");
+  }
 }
 
 /// A new replica publishes where it votes a moment after it has joined.
