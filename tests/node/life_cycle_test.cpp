@@ -153,6 +153,10 @@ TEST_CASE("the first row that applies decides a leave", "[node][life]") {
     CHECK(next_leave_step(given) == go);
   }
   SECTION("the chain cannot change") {
+    given.outlook = chain_outlook::is_in_doubt;
+    CHECK(next_leave_step(given) == go);
+    given.verdict.is_vote_needed = true;
+    CHECK(next_leave_step(given) == wait_for_copy);
     given.outlook = chain_outlook::may_return;
     CHECK(next_leave_step(given) == go);
     given.verdict.is_last_copy = true;
@@ -203,6 +207,7 @@ TEST_CASE("a report survives its encoding, and a cut one is refused or read as t
                          .lineage = {7, 3, 3, 900, {5, 6}},
                          .missing = {"db1"},
                          .named_voters = ids("d"),
+                         .later_voters = ids("bd"),
                          .voter_port = 7001,
                          .commit = 6};
   const bytes encoded = encode_peer_report(sent);

@@ -16,7 +16,7 @@ constexpr std::size_t pending_size_max = 600;
 /// An id, a name and an address for each replica and voter of the largest chain.
 constexpr std::size_t missing_max = 42;
 constexpr std::size_t missing_size_max = 256;
-constexpr std::size_t named_voters_max = 32;
+constexpr std::size_t listed_voters_max = 32;
 
 }  // namespace
 
@@ -67,9 +67,12 @@ bytes encode_peer_report(const peer_report& report) {
   out.put(static_cast<std::uint8_t>(report.recovery)).put(static_cast<std::uint8_t>(report.log)).put_varint(missing);
   for (std::size_t i = 0; i < missing; ++i) out.put_sized(report.missing[i].substr(0, missing_size_max));
   if (!report.voter_port) return bytes::copy(text);
-  const std::size_t named = std::min(report.named_voters.size(), named_voters_max);
-  out.put(*report.voter_port).put_varint(named);
-  for (std::size_t i = 0; i < named; ++i) out.put(report.named_voters[i]);
+  out.put(*report.voter_port);
+  for (const std::vector<node_id>* list : {&report.named_voters, &report.later_voters}) {
+    const std::size_t count = std::min(list->size(), listed_voters_max);
+    out.put_varint(count);
+    for (std::size_t i = 0; i < count; ++i) out.put((*list)[i]);
+  }
   return bytes::copy(text);
 }
 
@@ -104,8 +107,10 @@ std::optional<peer_report> decode_peer_report(std::string_view text) {
   for (std::string& each : report.missing) each = as_text(in.take_sized(missing_size_max));
   if (in.left() != 0) {
     report.voter_port = in.take<std::uint16_t>();
-    report.named_voters.resize(in.take_count(named_voters_max, sizeof(node_id)));
-    for (node_id& each : report.named_voters) each = in.take_node_id();
+    for (std::vector<node_id>* list : {&report.named_voters, &report.later_voters}) {
+      list->resize(in.take_count(listed_voters_max, sizeof(node_id)));
+      for (node_id& each : *list) each = in.take_node_id();
+    }
   }
   return in.failed() ? std::nullopt : std::optional{std::move(report)};
 }

@@ -43,6 +43,8 @@ struct peer_report {
 
   /// At a replica: the nodes without a replica that vote, or that it is about to make a voter.
   std::vector<node_id> named_voters{};
+  /// The voters of a view after `view_epoch` that the node's voter has accepted.
+  std::vector<node_id> later_voters{};
 
   // --- the node ---
   std::size_t replicas_min = 1;

@@ -70,6 +70,7 @@ peer_report own_report(const node_step& step) {
       .missing = missing_nodes(step),
       .pending = describe_pending(step),
       .named_voters = named_voters(step),
+      .later_voters = votes.epoch > chain.epoch ? votes.voters : std::vector<node_id>{},
       .replicas_min = step.settings.replicas_min,
       .can_host = step.settings.has_replica() && !here.disk_failed && !step.is_leaving && !step.lineage.is_stopped,
       .is_leaving = step.is_leaving,
