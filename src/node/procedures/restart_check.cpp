@@ -1,6 +1,7 @@
 #include "node/procedures/restart_check.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <vector>
 
 #include "node/life_cycle/copy_policy.hpp"
@@ -9,6 +10,9 @@
 namespace artillery::detail {
 
 namespace {
+
+/// A node that starts contacts its former members at once. Those that run answer in this time.
+constexpr duration former_members_met_after = std::chrono::milliseconds{500};
 
 /// The view came from a majority of the voters, so these run. Membership may not have met them yet.
 bool has_heard_majority(const survey_result& peers, const replication::view& chain) {
@@ -19,6 +23,7 @@ bool has_heard_majority(const survey_result& peers, const replication::view& cha
 }  // namespace
 
 void restart_check::update(node_step& step) {
+  started_at_ = std::min(started_at_, step.now);
   const replication::replica_status& here = step.facts.replica;
   const replication::view& chain = here.view;
   if (!here.is_passive || !lists_node(chain.replicas, step.settings.id) || reached_ == stage::has_decided) return;
@@ -28,6 +33,8 @@ void restart_check::update(node_step& step) {
   };
   if (step.facts.is_private || mutant(node_mutation::restarts_uncompared))
     return decide(replication::peer_hint::confirmed);
+  const bool has_dropped_copies = chain.replicas.size() < step.size();
+  if (has_dropped_copies && !step.has_reached(started_at_ + former_members_met_after)) return;
   if (!remark_.empty()) step.pending.push_back(remark_);
   auto peers = survey_.poll(step.lives.other_hosts(), step);
   if (!peers) return;

@@ -21,6 +21,7 @@ private:
   enum class stage : std::uint8_t { compares, has_decided };
 
   stage reached_ = stage::compares;
+  time_point started_at_ = time_point::max();
   survey_rounds survey_{survey_rounds::default_interval, survey_depth::with_copies};
   std::string remark_;
 };
