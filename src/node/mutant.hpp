@@ -49,7 +49,7 @@ enum class node_mutation : std::uint8_t {
   joins_with_unsaved_writes,  ///< a node joins a successor although that loses writes
   forces_before_lineage,      ///< a node forces a chain before its directory records that
   settles_without_log,        ///< a replica counts as complete while its state machine catches up
-  // `./dev sim operations` finds the following ones.
+  // The following ones belong to `./dev sim operations`.
   forgets_silent_nodes,     ///< a call takes a node for gone that has answered it, and has then been declared failed
   keeps_one_copy,           ///< a leave needs only one other copy in a chain of three
   bare_voter_goes,          ///< a needed voter without a replica does not wait for the copies of others

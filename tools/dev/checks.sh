@@ -6,7 +6,7 @@ check_parts=(
   "demo           ./dev demo"
   "test           ./dev test: the fast tier"
   "system         the system tier: installed package, released programs and data, networks, guides, crashes, six cells of guarantees"
-  "seeds          the first sixth of the simulator's fixed seeds, a short run of the generator, and its expected failures"
+  "seeds          the first sixth of the simulator's fixed seeds, a short run of the generator, its expected failures and its mutants"
   "format         ./dev format --check"
   "lint           ./dev lint"
   "sanitizers     the short form of asan and tsan: the decoders, and whole nodes that start, work and end"
@@ -108,17 +108,22 @@ declare -A fresh_seeds=([membership]=500 [chain]=500 [discovery]=500 [relays]=25
 declare -A compared_seeds=([membership]=100 [chain]=100 [discovery]=100 [relays]=40 [register]=40 [views]=40 [objects]=10
   [nodes]=20 [chains]=3 [maps]=40)
 # Each mutant is found within this many seeds. The seeds that are noted for them are tried first.
-mutant_seeds_max=5000
+mutant_seeds_max=7000
 
 simulator=tests/sim/command/artillery_simulator
 simulator_with_knobs=tests/sim/command/artillery_mutants
 
 check_seeds() {
-  local kind status=0
+  local kind mutant seed status=0
   ./dev build quick artillery_simulator artillery_mutants
   for kind in "${sim_kinds[@]}"; do "build/quick/$simulator" "$kind" --first 1 --seeds $((fixed_seeds[$kind] / 6)) || status=1; done
   "build/quick/$simulator_with_knobs" operations --seeds 30 || status=1
   "build/quick/$simulator_with_knobs" expected || status=1
+  while read -r mutant seed; do
+    [[ "$("build/quick/$simulator_with_knobs" operations --mutant "$mutant" --seed "$seed")" != *" is broken: "* ]] || continue
+    echo "seed $seed no longer finds $mutant. Look for another: ./dev sim mutants operations --mutant $mutant --record"
+    status=1
+  done < <(grep -v '^#' tests/sim/corpus/operations.mutants.txt)
   return "$status"
 }
 

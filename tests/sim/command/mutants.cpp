@@ -48,13 +48,14 @@ bool is_of_recovery(artillery::replication::mutation which) {
          which == session_ignores_slew;
 }
 
-/// Adds a mutant for each kind of promise.
+/// Adds a mutant for each kind of promise, and those of the life cycle. The generator seldom reaches the `rare` ones.
 room operations_with_mutants() {
   room made = operations_room();
   const auto add = [&made]<class Mutation, std::size_t N>(const std::array<std::string_view, N>& names,
-                                                          std::set<Mutation> those) {
+                                                          std::set<Mutation> those, std::set<Mutation> rare = {}) {
     add_mutants<Mutation>(
-        made, names, [&those](Mutation which) { return those.contains(which); }, [](Mutation) { return true; });
+        made, names, [&](Mutation which) { return those.contains(which) || rare.contains(which); },
+        [&those](Mutation which) { return those.contains(which); });
   };
   using node = artillery::detail::node_mutation;
   using shards = artillery::chains::chains_mutation;
@@ -62,15 +63,15 @@ room operations_with_mutants() {
   using members = artillery::membership::mutation;
   using log = artillery::replication::machines::log_mutation;
   add(artillery::detail::node_mutation_names,
-      std::set{node::leaves_with_last_copy, node::never_replaces_voter, node::forgets_silent_nodes,
-               node::keeps_one_copy, node::bare_voter_goes, node::votes_wait_for_copy, node::ignores_nomination,
-               node::waits_before_restart, node::recovers_past_silence, node::restarts_uncompared, node::forgets_twin,
+      std::set{node::leaves_with_last_copy, node::never_replaces_voter, node::keeps_one_copy, node::votes_wait_for_copy,
+               node::waits_before_restart, node::recovers_past_silence, node::restarts_uncompared, node::forgets_twin},
+      std::set{node::forgets_silent_nodes, node::bare_voter_goes, node::ignores_nomination,
                node::skips_root_confirmation});
   add(artillery::chains::chains_mutation_names,
-      std::set{shards::leaves_last_copy, shards::forgives_crash_loop, shards::plans_without_room,
-               shards::restarts_shard_uncompared, shards::settles_with_kept_copy});
-  add(artillery::replication::mutation_names,
-      std::set{chain::no_lease_check, chain::unknown_said_as_failed, chain::new_copy_takes_all_room});
+      std::set{shards::leaves_last_copy, shards::forgives_crash_loop, shards::restarts_shard_uncompared},
+      std::set{shards::plans_without_room, shards::settles_with_kept_copy});
+  add(artillery::replication::mutation_names, std::set{chain::no_lease_check, chain::unknown_said_as_failed},
+      std::set{chain::new_copy_takes_all_room});
   add(artillery::membership::mutation_names,
       std::set{members::no_deduplication, members::no_message_deduplication, members::notices_suffice});
   add(artillery::replication::machines::log_mutation_names, std::set{log::barrier_skips_apply});

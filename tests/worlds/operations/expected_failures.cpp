@@ -27,7 +27,7 @@ std::vector<expected_failure> failures_of_chains() {
        {promise::failover, promise::copies},
        large_packets_lost,
        "No rule removes or repairs a host whose path loses only large packets.",
-       10297},
+       3349},
       {"paused_machine_reads_stale",
        {promise::linearizability},
        clock_stopped,
@@ -42,7 +42,7 @@ std::vector<expected_failure> failures_of_chains() {
        {promise::recovery, promise::failover},
        group_failed,
        "A group of entries that has failed is retried as the same group.",
-       11044},
+       4218},
   };
 }
 
