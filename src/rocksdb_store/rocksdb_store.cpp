@@ -440,6 +440,9 @@ public:
     compaction_.cancel();
     check(rocksdb::DeleteFilesInRange(db_.get(), db_->DefaultColumnFamily(), &begin, &end));
     check(db_->CompactRange({}, &begin, &end));
+    // A background job deletes the tables that it has replaced only after it has reported its end.
+    check(db_->PauseBackgroundWork());
+    check(db_->ContinueBackgroundWork());
   }
 
   [[nodiscard]] std::optional<engine_space> report_space() const noexcept override {
