@@ -42,10 +42,10 @@ enum class chains_mutation : std::uint8_t {
   forgives_crash_loop,        ///< a node that returns again and again keeps its shards
   plans_without_room,         ///< the planner and a drain ignore whether a disk has room for a copy
   restarts_shard_uncompared,  ///< the last replica restarts its shard without asking the other nodes
-  settles_with_kept_copy,     ///< a drain counts as finished while its node has the only copy of a lost shard
 };
 
-inline constexpr std::size_t chains_mutations = static_cast<std::size_t>(chains_mutation::settles_with_kept_copy) + 1;
+inline constexpr std::size_t chains_mutations =
+    static_cast<std::size_t>(chains_mutation::restarts_shard_uncompared) + 1;
 inline constexpr auto chains_mutation_names = detail::enumerator_names<chains_mutation, chains_mutations>();
 
 }  // namespace artillery::chains

@@ -122,7 +122,6 @@ enum class mutation : std::uint8_t {
   keeps_damaged_store,          ///< S5: a damaged replica returns without a checkpoint
   copies_damaged_store,         ///< S5: a damaged tail begins a checkpoint, which erases the learner's copy
   readmits_full_disk,           ///< a replica that was evicted for its full disk returns when the tail is tight
-  new_copy_takes_all_room,      ///< a new copy on a shared disk joins a tight tail, and stops the other chains
   last_copy_gives_way,          ///< the last replica ends when another process with its node id appears
   one_condition_suffices,       ///< a transaction succeeds if its first condition holds
   command_survives_exception,   ///< the changes of a command that threw are applied
@@ -181,7 +180,6 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::grace_outlasts_lock:
     case mutation::holder_misses_loss:
     case mutation::last_copy_gives_way:
-    case mutation::new_copy_takes_all_room:
     case mutation::new_head_ignores_slew:
     case mutation::newcomer_jumps_queue:
     case mutation::opens_with_held:

@@ -24,10 +24,10 @@ std::optional<held_copy> compared_with(const std::optional<bytes>& answer) {
   return known.chains.front().fuller_copy;
 }
 
-/// Leaves out the five bytes that 0.3 does not send.
+/// Leaves out the six bytes that 0.3 does not send.
 bytes answer_of_older_release(std::uint64_t objects) {
   const bytes whole = encode_report({{.usage = {.objects = objects}}});
-  return whole.slice(0, whole.size() - 5);
+  return whole.slice(0, whole.size() - 6);
 }
 
 TEST_CASE("copies of a lost chain rank by their epoch, and then by their length") {
@@ -47,7 +47,9 @@ TEST_CASE("a recovery leaves a chain alone that restarts from a disk") {
   const bytes returning = encode_report({{.is_returning = true}});
   CHECK(plan_for(returning).error == errc::has_quorum);
   CHECK_THAT(plan_for(returning).report.explanation, Catch::Contains("restarts shard 0 from its disk"));
-  const bytes of_0_4 = returning.slice(0, returning.size() - 1);
+  const bytes of_0_5 = returning.slice(0, returning.size() - 1);
+  CHECK(plan_for(of_0_5).error == errc::has_quorum);
+  const bytes of_0_4 = returning.slice(0, returning.size() - 2);
   CHECK(plan_for(of_0_4).chains == std::vector<std::size_t>{0});
   known.chains.front().view.replicas.front().id.node = {1, 3};  // the node has missed this view
   CHECK(plan_for(returning).chains == std::vector<std::size_t>{0});

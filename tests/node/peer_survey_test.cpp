@@ -7,55 +7,16 @@
 #include <variant>
 #include <vector>
 
+#include "asking_node.hpp"
 #include "catch.hpp"
 #include "node/leave/leave_procedure.hpp"
 #include "node/procedures/operator_sequence.hpp"
-#include "surveyed_step.hpp"
 
 namespace artillery::detail::survey_tests {
 namespace {
 
 using namespace std::chrono_literals;
 using membership::member_state;
-
-constexpr node_id b{0, 2};
-constexpr node_id c{0, 3};
-
-/// A node beside the members b and c.
-struct asking_node {
-  node_settings settings{.id = {0, 1}, .name = {}, .cluster = {}, .expect = 3};
-  node_facts facts;
-  peer_survey survey;
-  node_output out;
-  std::size_t answered = 0;  ///< actions in `out`
-
-  asking_node() {
-    facts.now = time_point{1h};
-    for (const node_id& each : {settings.id, b, c}) facts.members.emplace_back().id = each;
-  }
-  template <class Use>
-  auto after(duration time, const Use& use) {
-    facts.now += time;
-    surveyed_step step{settings, facts, out, survey};
-    return use(step);
-  }
-  /// Ends the open queries with the answers of these nodes. With `is_partial`, they stay open.
-  void answer(const peer_reports& reports, bool is_partial = false) {
-    for (std::size_t i = answered; i < out.actions.size(); ++i) {
-      const auto* const asked = std::get_if<action::ask_members>(&out.actions[i]);
-      if (asked == nullptr) continue;
-      node_reply reply{.of = asked->reply, .is_partial = is_partial};
-      for (const auto& [who, report] : reports) reply.answers.emplace_back(who, encode_peer_report(report).text());
-      survey.on_reply(reply);
-    }
-    if (!is_partial) answered = out.actions.size();
-  }
-  template <class Action>
-  [[nodiscard]] std::size_t count() const {
-    return static_cast<std::size_t>(
-        std::ranges::count_if(out.actions, [](const auto& each) { return std::holds_alternative<Action>(each); }));
-  }
-};
 
 TEST_CASE_METHOD(asking_node, "procedures share a query, and a slow node delays only those that need it",
                  "[node][survey]") {

@@ -53,7 +53,8 @@ artillery_test(explore_register_mutants TIER long
 # Mutants of changing views that only a certain order of events reveals.
 artillery_test(view_mutants TIER long
   SOURCES checkpoint_mutants_test.cpp copy_mutants_test.cpp eviction_mutants_test.cpp short_lease_mutants_test.cpp new_tail_mutants_test.cpp recovery_mutants_test.cpp view_mutants_test.cpp window_mutants_test.cpp resize_mutants_test.cpp
-  LINKS artillery_mutated_nodes)
+          life_cycle_mutants_test.cpp
+  LINKS artillery_mutated_nodes artillery_mutated_chains)
 # The same for membership.
 artillery_test(explore_swim_mutants TIER long
   SOURCES explore_swim_mutants_test.cpp "${PROJECT_SOURCE_DIR}/tests/worlds/explorer/explore_membership.cpp"

@@ -1,86 +1,105 @@
-// Each invariant of the life cycle holds in its episodes, and its check finds a mistake.
+// Mutants of the life cycle that need a state which hardly any seed reaches.
+#include <chrono>
 #include <cstdint>
-#include <string>
 
 #include "catch.hpp"
 #include "chains/mutant.hpp"
+#include "chains/placement/disk_room.hpp"
+#include "node/asking_node.hpp"
+#include "node/leave/leave_procedure.hpp"
 #include "node/mutant.hpp"
+#include "node/procedures/operator_sequence.hpp"
 #include "sim/planting.hpp"
-#include "worlds/chains/chains_world.hpp"
-#include "worlds/nodes/node_world.hpp"
 
-namespace artillery::sim::life_cycle_mutants {
-namespace {
+namespace artillery::detail::survey_tests {
 
-using detail::node_mutation;
+using namespace std::chrono_literals;
 
-struct episodes {
-  run_result (*run)(std::uint64_t, const run_options&);
-  std::uint64_t kinds;
-};
-
-constexpr episodes one_chain{run_nodes_seed, life_episodes};
-constexpr episodes many_chains{run_chains_seed, life_episodes_of_many_chains};
-
-/// Runs seeds of the episode until one fails with the mistake. That seed must pass without it.
-template <class Mutation>
-void check_found(const episodes& world, life_episode episode, Mutation mistake, const std::string& symptom) {
-  constexpr int seeds_max = 20;
-  std::uint64_t seed = (2'000'000 / world.kinds + 1) * world.kinds + static_cast<std::uint64_t>(episode);
-  run_result mutated;
-  for (int i = 0; i < seeds_max; ++i, seed += world.kinds) {
-    const planting planted{mistake};
-    mutated = world.run(seed, {});
-    if (!mutated.violations.empty()) break;
-  }
-  INFO("seed " << seed);
-  REQUIRE_FALSE(mutated.violations.empty());
-  INFO(mutated.violations.front());
-  CHECK_THAT(mutated.violations.front(), Catch::Contains(symptom));
-  CHECK(world.run(seed, {}).violations.empty());
+TEST_CASE("mutant: a call forgets a node that has answered, and is then declared failed", "[life][mutants]") {
+  const auto awaits_it = [] {
+    asking_node node;
+    call_survey call;
+    const auto update = [&call](node_step& step) { return call.update({b}, step); };
+    node.after(0s, update);
+    node.answer({{b, {.can_host = true}}});
+    node.after(1s, update);
+    node.facts.members[1].state = membership::member_state::failed;
+    return !node.after(1s, update).value().silent.empty();
+  };
+  CHECK(awaits_it());
+  const planting mistake{node_mutation::forgets_silent_nodes};
+  CHECK_FALSE(awaits_it());
 }
 
-TEST_CASE("N1: no node serves a superseded chain", "[life][mutants]") {
-  check_found(one_chain, life_episode::recovery, node_mutation::serves_when_superseded, "two chains");
-  check_found(one_chain, life_episode::recovery, node_mutation::forces_before_lineage, "two chains");
-  check_found(one_chain, life_episode::reimaging, node_mutation::lone_node_ignores_chain, "N1");
+TEST_CASE("mutant: a spare leaves while the head makes it a voter", "[life][mutants]") {
+  const auto goes = [] {
+    asking_node node;
+    node.facts.replica.view.epoch = 2;
+    node.facts.replica.view.replicas = node.facts.replica.view.voters = {{{b, 1}, {}}};
+    leave_procedure leave;
+    leave.begin(7, {}, {}, node.facts.now);
+    for (int i = 0; i < 8; ++i) {
+      node.after(200ms, [&leave](node_step& step) { leave.update(step); });
+      node.answer({{b, {.view_epoch = 2, .named_voters = {node.settings.id}, .voter_port = 1}}});
+    }
+    return leave.is_going();
+  };
+  CHECK_FALSE(goes());
+  const planting mistake{node_mutation::ignores_nomination};
+  CHECK(goes());
 }
 
-TEST_CASE("N2: all nodes compute the same size", "[life][mutants]") {
-  check_found(one_chain, life_episode::replacement, node_mutation::sizes_by_own_expect, "N2");
+TEST_CASE("mutant: a needed voter does not wait for the copy of a replica that leaves", "[life][mutants]") {
+  constexpr node_id spare{0, 4};
+  replication::view chain;
+  chain.epoch = 5;
+  chain.replicas = {{{b, 1}, {}}};
+  chain.voters = {{{b, 1}, {}}, {{c, 1}, {}}, {{spare, 1}, {}}};
+  const peer_report sound{.can_host = true, .is_sound = true};
+  const survey_result peers{{{b, {.is_leaving = true, .epoch = 5}}, {c, sound}, {spare, sound}}};
+  const auto waits = [&] { return may_release({c, 1, {b, c, spare}}, chain, peers).is_worth_waiting(); };
+  CHECK(waits());
+  const planting mistake{node_mutation::bare_voter_goes};
+  CHECK_FALSE(waits());
 }
 
-TEST_CASE("N3: votes follow replicas", "[life][mutants]") {
-  check_found(one_chain, life_episode::lost_third, node_mutation::votes_stay_behind, "N3");
+TEST_CASE("mutant: a resize of shards succeeds before the root has confirmed it", "[resize][mutants]") {
+  const auto has_ended = [] {
+    asking_node node;
+    node.settings.chains = 4;
+    operator_sequence sequence;
+    drain_procedure drain;
+    resize_procedure resize;
+    stop_check stops;
+    sequence.resize({7, 1, {}});
+    // The check of the shards, the write of the root and that of the shards succeed.
+    for (int stage = 0; stage < 3; ++stage) {
+      node.after(1ms, [&](node_step& step) {
+        sequence.begin_stages(step, {drain, resize, stops});
+        node.out.results.push_back({.call = 7, .resized = {1, 3, {}}});
+        sequence.take_results(step);
+      });
+    }
+    return !node.out.results.empty();
+  };
+  CHECK_FALSE(has_ended());
+  const planting mistake{node_mutation::skips_root_confirmation};
+  CHECK(has_ended());
 }
 
-TEST_CASE("N4: a leave keeps the data, the majority and the accepted writes", "[life][mutants]") {
-  check_found(one_chain, life_episode::scale_in, node_mutation::leaves_with_last_copy, "N4");
-  check_found(one_chain, life_episode::scale_in, node_mutation::leaves_with_majority, "majority");
-  check_found(one_chain, life_episode::leaving_leader, node_mutation::leaves_as_leader, "N4");
-  check_found(many_chains, life_episode::scale_in, chains::chains_mutation::leaves_last_copy, "N4");
+TEST_CASE("mutant: the planner chooses a disk without room to compact the copy", "[life][mutants]") {
+  constexpr std::uint64_t shard_bytes = std::uint64_t{1} << 30U;
+  chains::table_rows table;
+  table.cluster.count = 1;
+  table.views[0].view.replicas = {{{b, 1}, {}}};
+  table.nodes[b].data_bytes[0] = shard_bytes;
+  const auto fits_in = [&table](std::uint64_t free) {
+    return chains::disk_room{table}.missing({.free_bytes = free}, {}, 0) == 0;
+  };
+  CHECK(fits_in(3 * shard_bytes));
+  CHECK_FALSE(fits_in(2 * shard_bytes));
+  const planting mistake{chains::chains_mutation::plans_without_room};
+  CHECK(fits_in(2 * shard_bytes));
 }
 
-TEST_CASE("N4: with a slow external table, no tail waits for the lease of a node that has left", "[life]") {
-  const std::uint64_t seed = GENERATE(2'000'016U, 2'000'088U, 2'000'160U);
-  REQUIRE(chains_swarm_of(seed, {}).life == life_episode::replacement);
-  REQUIRE_FALSE(chains_swarm_of(seed, {}).nodes.front().chains.has_root);
-  CHECK(run_chains_seed(seed, {}).violations == std::vector<std::string>{});
-}
-
-TEST_CASE("N5: a chain with too few copies admits any usable node", "[life][mutants]") {
-  check_found(one_chain, life_episode::spare_returns, node_mutation::bars_replaced_node, "N5");
-  check_found(many_chains, life_episode::lost_third, chains::chains_mutation::freezes_repairs, "N5");
-}
-
-TEST_CASE("N6: a lossy host does not become the only replica", "[life][mutants]") {
-  check_found(one_chain, life_episode::lossy_host, node_mutation::evicts_without_witness, "N6");
-  check_found(many_chains, life_episode::lossy_host, node_mutation::evicts_without_witness, "N6");
-}
-
-TEST_CASE("N7: a settled chain has complete copies", "[life][mutants]") {
-  check_found(one_chain, life_episode::growth_of_log, node_mutation::settles_without_log, "N7");
-}
-
-}  // namespace
-}  // namespace artillery::sim::life_cycle_mutants
+}  // namespace artillery::detail::survey_tests

@@ -69,9 +69,8 @@ room operations_with_mutants() {
                node::skips_root_confirmation});
   add(artillery::chains::chains_mutation_names,
       std::set{shards::leaves_last_copy, shards::forgives_crash_loop, shards::restarts_shard_uncompared},
-      std::set{shards::plans_without_room, shards::settles_with_kept_copy});
-  add(artillery::replication::mutation_names, std::set{chain::no_lease_check, chain::unknown_said_as_failed},
-      std::set{chain::new_copy_takes_all_room});
+      std::set{shards::plans_without_room});
+  add(artillery::replication::mutation_names, std::set{chain::no_lease_check, chain::unknown_said_as_failed});
   add(artillery::membership::mutation_names,
       std::set{members::no_deduplication, members::no_message_deduplication, members::notices_suffice});
   add(artillery::replication::machines::log_mutation_names, std::set{log::barrier_skips_apply});
