@@ -113,18 +113,20 @@ class Cell:
 
     def write_until_refused(self, node, mib_max, writes_per_key=1):
         """Returns the keys that were written before the writes failed for three seconds, and whether they did."""
-        keys, written_at = [], time.monotonic()
+        keys, failed_at = [], None
         with node.client() as client:
             while len(keys) * writes_per_key * BLOCK < mib_max * MIB:
                 self.check_answers()
                 key = self.ledger.new_key(BLOCK)
                 if all(self.ledger.write(client, key) for _ in range(writes_per_key)):
                     keys.append(key)
-                    written_at = time.monotonic()
-                elif time.monotonic() > written_at + 3:
+                    failed_at = None
+                    continue
+                # One write can wait for a compaction that long, and then be the only one that is refused.
+                failed_at = failed_at or time.monotonic()
+                if time.monotonic() > failed_at + 3:
                     return keys, True
-                else:
-                    time.sleep(0.05)  # a client that backs off
+                time.sleep(0.05)  # a client that backs off
         return keys, False
 
     def erase(self, node, keys):
