@@ -138,14 +138,17 @@ def unstable_node_needed(cell):
 
 @scenario
 def slow_retirement(cell):
-    """All hosts leave at once. The copy takes over a minute, and the network fails during it."""
-    old = cell.start()
+    """All hosts leave. The last two wait for a copy that takes over a minute, and the network fails during it."""
+    first, *old = cell.start()
+    cell.write_blocks(first, mib=8)
     new = [cell.add_host() for _ in range(3)]
     for node in new:
         node.limit_link("150kbit")
     cell.cluster.start(*new)
     cell.wait_until("all nodes are members", lambda: all(node.status()["members"] == 6 for node in cell.cluster))
-    cell.serves(*new)
+    first.run("leave")
+    first.wait()
+    first.wipe()
     for node in old:
         node.run("leave", "--timeout", "1s", codes=[4])
     for state, seconds in (("down", 10), ("up", 55)):
