@@ -172,7 +172,7 @@ def drain_without_room(cell):
     successor = cell.add_host(SMALL_DISK_MIB)
     successor.write_foreign_file(SMALL_DISK_MIB * 7 // 10)
     successor.start()
-    cell.serves(successor)
+    cell.wait_until("the successor is a member", lambda: first.status()["members"] == 4)
     with cell.load(others):
         first.run("drain", "--timeout", "10s", codes=[1, 4])
         cell.progresses()
