@@ -2,12 +2,14 @@
 // disk that fails.
 #include "replication/storage/io/chain_disk.hpp"
 
+#include <algorithm>
 #include <array>
 #include <asio/io_context.hpp>
 #include <filesystem>
 #include <fstream>
 #include <future>
 #include <optional>
+#include <span>
 
 #include "artillery/error.hpp"
 #include "artillery/replication/memory_store.hpp"
@@ -134,7 +136,10 @@ TEST_CASE("a write that a power failure cut short is ignored", "[replication][st
     process restarted{torn};
     REQUIRE_FALSE(restarted.problem);
     REQUIRE(restarted.records() == 2);
-    CHECK(restarted.log.found().torn_bytes == size - (old_segment.size() - group_header_size));
+    // A group begins with a random mark, and zeros look like space that was never written.
+    const auto rest = std::span{new_segment}.first(size).subspan(old_segment.size() - group_header_size);
+    const bool looks_unused = std::ranges::all_of(rest, [](std::byte each) { return each == std::byte{0}; });
+    CHECK(restarted.log.found().torn_bytes == (looks_unused ? 0 : rest.size()));
     restarted.keep({kept_mark{}});
     restarted.run();
     process again{torn};
