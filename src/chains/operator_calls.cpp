@@ -5,7 +5,6 @@
 
 #include "artillery/error.hpp"
 #include "base/assert.hpp"
-#include "chains/mutant.hpp"
 #include "chains/pending_changes.hpp"
 #include "chains/placement/planner.hpp"
 #include "chains/reports.hpp"

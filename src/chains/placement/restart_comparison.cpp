@@ -81,7 +81,7 @@ node_id restart_comparison::judge(std::size_t chain, const std::vector<node_id>&
       !replication::is_epoch_of_restored(here.stored_epoch) && !mutant(chains_mutation::restarts_shard_uncompared);
   node_id unheard;
   for (const node_id& each : asked) {
-    // The replica's election hears the other replicas of its view.
+    // The replica itself compares its log with those of the other replicas in its view.
     if (!compares || has_replica_at(here.view, each)) continue;
     const replica_report other = report_from(each, chain, answers_);
     if (!answers_.contains(each) || other.is_reading) unheard = each;

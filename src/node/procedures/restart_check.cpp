@@ -40,7 +40,7 @@ void restart_check::update(node_step& step) {
   if (!peers) return;
   const peer_report own = peers->answered.at(step.settings.id);
   for (const auto& [who, other] : peers->answered) {
-    // The replica's election hears the other replicas of its view.
+    // The replica itself compares its log with those of the other replicas in its view.
     if (lists_node(chain.replicas, who) || !has_more_committed(other, own)) continue;
     step.log(log_level::error,
              step.lives.name_of(who) + " has committed records up to " + std::to_string(other.commit) +
