@@ -122,16 +122,16 @@ void formation::join_chain(const node_step& step, std::uint64_t genesis) {
   bootstrap_ = chain_bootstrap{std::move(config)};
 }
 
-/// A node belongs to a chain once it has voted for it or become a replica of it.
+/// A node belongs to a chain once it has voted for it or holds a copy of it. Its tags then make a recovery wait for it.
 void formation::follow_register(const node_step& step) {
   if (bootstrap_.belongs()) return;
   const replication::quorum_status& votes = step.facts.votes;
   const replication::replica_status& here = step.facts.replica;
   if (votes.voted_genesis != 0) bootstrap_.voted(votes.voted_genesis, step.now);
   const replication::role listed = role_in(here.view, here.self);
-  const bool is_replica = is_replica_role(listed);
+  const bool has_copy = is_replica_role(listed) || (listed == replication::role::learner && here.has_copy);
   const bool has_returned = bootstrap_.earlier() == earlier_chain{votes.genesis, true};
-  if (votes.genesis == 0 || (votes.epoch == 0 && !is_replica && !has_returned)) return;
+  if (votes.genesis == 0 || (votes.epoch == 0 && !has_copy && !has_returned)) return;
   bootstrap_.belong(votes.genesis, step.now);
   conflict_.reset();
 }

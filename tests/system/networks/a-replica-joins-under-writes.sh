@@ -7,14 +7,13 @@ needs tc
 host old 10.9.0.1/24
 host new 10.9.0.2/24
 at old tc qdisc add dev eth0 root tbf rate 16mbit burst 256k latency 20ms || skip "cannot limit the rate of a link"
-# Any change of the view restarts a copy, and the time at which the vote would move varies.
-for i in 1 2 3; do agent old "n$i" --expect 3 --no-replace-voters --dir "$lab/n$i" --bind "10.9.0.1:700$i"; done
+for i in 1 2 3; do agent old "n$i" --expect 3 --dir "$lab/n$i" --bind "10.9.0.1:700$i"; done
 within 30 call can-stop --name n1 --timeout 2s >/dev/null 2>&1 || wrong "no chain forms"
 end "$last"
 head -c 1000000 /dev/urandom >"$lab/value"
 write() { call put "$1" --file "$lab/value" --name n1 --timeout 30s >/dev/null || wrong "a write fails"; }
 for i in {1..30}; do write "k$i"; done
-agent new n4 --expect 3 --no-replace-voters --dir "$lab/n4" --bind 10.9.0.2:7001 --seed 10.9.0.1:7001
+agent new n4 --expect 3 --dir "$lab/n4" --bind 10.9.0.2:7001 --seed 10.9.0.1:7001
 within 30 grep -q replica_learning "$lab/n4.events" || wrong "the new agent is not admitted"
 deadline=$((SECONDS + 12))
 for ((i = 0; i < 30 && SECONDS < deadline; ++i)); do write hot; done

@@ -33,7 +33,7 @@ bool call_recover(site& where, const host_record& at) {
   at.at.process->recover([result](const detail::call_result& ended) { *result = ended; });
   where.advance_until([&] { return result->has_value() || process.expired(); }, recover_options{}.timeout);
   const detail::call_result ended = result->value_or(detail::call_result{.error = errc::timed_out});
-  if (ended.error) where.world.note("the recovery fails: " + ended.recovery.explanation, at.at.index);
+  where.world.note("the recovery ends: " + ended.recovery.copies + ' ' + ended.recovery.explanation, at.at.index);
   return !ended.error && ended.recovery.kind != artillery::recovery_kind::none;
 }
 
