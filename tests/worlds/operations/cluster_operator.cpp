@@ -125,7 +125,7 @@ void cluster_operator::update() {
 host_record* cluster_operator::begin_call(open_call& call) {
   if (!call.at.expired() || site_.now() < call.may_repeat_at) return nullptr;
   const auto ready = site_.hosts_where([this](const host_record& each) {
-    return each.role == host_role::member && each.is_awake() && clients_.serves(each);
+    return stays(each) && !each.is_leaving() && each.is_awake() && clients_.serves(each);
   });
   if (ready.empty()) return nullptr;
   host_record* const at = ready[turn_++ % ready.size()];
@@ -180,16 +180,18 @@ void cluster_operator::call_resize() {
   if (at == nullptr) return;
   // A repetition must follow the rival, so that its success is the last word.
   if (rival_ && rival_->call.at.expired()) rival_.reset();
-  at->at.process->resize(size_, {.wait = true}, [this](const detail::call_result& result) {
+  at->at.process->resize(size_, {.wait = true}, [this, at](const detail::call_result& result) {
     end_call(resize_.value());
     has_resized_ = !result.error;
+    site_.world.note("the resize ends: " + result.resized.reason, at->at.index);
   });
 }
 
 void cluster_operator::call_rival_resize(std::size_t size) {
   host_record* const at = begin_call(rival_.emplace(rival_resize{size}).call);
   if (at == nullptr) return;
-  at->at.process->resize(size, {.wait = true}, [this](const detail::call_result& result) {
+  at->at.process->resize(size, {.wait = true}, [this, at](const detail::call_result& result) {
+    site_.world.note("the rival resize ends: " + result.resized.reason, at->at.index);
     end_call(rival_.value().call);
     rival_->has_succeeded = !result.error;
   });
