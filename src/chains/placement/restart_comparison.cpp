@@ -6,7 +6,7 @@
 
 #include "chains/mutant.hpp"
 #include "chains/reports.hpp"
-#include "node/life_cycle/copy_policy.hpp"
+#include "node/life_cycle/restart_rule.hpp"
 #include "replication/interface/epochs.hpp"
 
 namespace artillery::chains {
@@ -22,13 +22,21 @@ bool must_be_heard(const node_id& id, const host_list::host& one, const table_ro
   return (one.is_present || hosts.is_leaving(id)) && one.tag.cluster == table.cluster.id && !hosts.is_unreliable(id);
 }
 
-bool shows_lost_records(const replica_report& other, const replication::replica_status& here) {
-  // The records of all copies of a shard are of one history.
-  const auto report = [](const replication::version& last, std::uint64_t commit) {
-    return detail::peer_report{.known = {.genesis = 1}, .last = last, .commit = commit};
-  };
-  return other.last && detail::has_more_committed(report(*other.last, other.commit),
-                                                  report({here.last_epoch, here.last}, here.commit));
+/// The records of all copies of a shard are of one history.
+detail::peer_report report_of_copy(const replication::version& last, std::uint64_t commit) {
+  return {.known = {.genesis = 1}, .last = last, .commit = commit};
+}
+
+/// A host that still reads its copy counts as silent.
+detail::survey_result survey_of_copies(std::size_t chain, const std::vector<node_id>& asked,
+                                       const survey_answers& answers) {
+  detail::survey_result peers;
+  for (const node_id& each : asked) {
+    const replica_report other = report_from(each, chain, answers);
+    if (!answers.contains(each) || other.is_reading) peers.silent.push_back(each);
+    if (other.last) peers.answered[each] = report_of_copy(*other.last, other.commit);
+  }
+  return peers;
 }
 
 }  // namespace
@@ -79,23 +87,18 @@ node_id restart_comparison::judge(std::size_t chain, const std::vector<node_id>&
   // An operator has chosen the data of a backup, although other nodes may have more.
   const bool compares =
       !replication::is_epoch_of_restored(here.stored_epoch) && !mutant(chains_mutation::restarts_shard_uncompared);
-  node_id unheard;
-  for (const node_id& each : asked) {
-    // The replica itself compares its log with those of the other replicas in its view.
-    if (!compares || has_replica_at(here.view, each)) continue;
-    const replica_report other = report_from(each, chain, answers_);
-    if (!answers_.contains(each) || other.is_reading) unheard = each;
-    if (!shows_lost_records(other, here)) continue;
-    at.log(log_level::error,
-           hosts.name_of(each) + " has committed records of shard " + std::to_string(chain) + " up to " +
-               std::to_string(other.commit) + ", but the disk of this node ends at " + std::to_string(here.last) +
-               ": it was reverted or damaged. So the shard does not continue with this copy. If no "
-               "other replica is left, run `artillery recover` at the node with the most complete one");
-    at.act(action::hint{at.settings.id, replication::peer_hint::failed, chain});
-    return {};
+  detail::survey_result peers = compares ? survey_of_copies(chain, asked, answers_) : detail::survey_result{};
+  const detail::peer_report& own = peers.answered[at.settings.id] =
+      report_of_copy({here.last_epoch, here.last}, here.commit);
+  const auto [witness, unheard] = detail::judge_restart(at.settings.id, here.view, peers);
+  if (!unheard.empty()) return unheard.back();
+  if (witness) {
+    at.log(log_level::error, detail::explain_refused_restart("shard " + std::to_string(chain), hosts.name_of(*witness),
+                                                             peers.answered.at(*witness), own));
   }
-  if (unheard.is_none()) at.act(action::hint{at.settings.id, replication::peer_hint::confirmed, chain});
-  return unheard;
+  at.act(action::hint{at.settings.id, witness ? replication::peer_hint::failed : replication::peer_hint::confirmed,
+                      chain});
+  return {};
 }
 
 void restart_comparison::ask(std::vector<node_id> members, step& at) {

@@ -11,8 +11,7 @@
 
 namespace artillery::chains {
 
-/// Does for the shards of a node what `detail::restart_check` does for one chain: a replica restarts its shard from
-/// the disk only after the running hosts outside its view have shown that they have no further committed record.
+/// Asks the hosts about their copies for `detail::judge_restart`, and passes the verdicts to the shards of this node.
 class restart_comparison {
 public:
   /// `members_known_at`: until then, membership may not have met a host that runs.

@@ -41,7 +41,7 @@ bool can_free_vote(const release_verdict& verdict, const node_step& step) {
 
 leave_notice notice_of(const leave_findings& found, const node_step& step) {
   leave_notice notice{.is_vote_needed = found.verdict.is_vote_needed,
-                      .can_root_change = step.settings.has_own_chain && found.outlook <= chain_outlook::is_in_doubt};
+                      .can_root_change = step.settings.has_own_chain && may_change(found.outlook)};
   for (const auto& [who, report] : found.peers.answered) {
     if (!report.is_leaving) notice.staying.push_back(who);
   }

@@ -21,6 +21,10 @@ enum class chain_outlook : std::uint8_t {
   is_stuck      ///< all replicas or the majority of the voters are gone, or the table has never answered this call
 };
 
+[[nodiscard]] constexpr bool may_change(chain_outlook outlook) noexcept {
+  return outlook == chain_outlook::can_change || outlook == chain_outlook::is_in_doubt;
+}
+
 struct leave_case {
   leave_manner manner = leave_manner::careful;
   release_verdict verdict{};

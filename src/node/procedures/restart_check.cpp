@@ -4,7 +4,7 @@
 #include <chrono>
 #include <vector>
 
-#include "node/life_cycle/copy_policy.hpp"
+#include "node/life_cycle/restart_rule.hpp"
 #include "node/mutant.hpp"
 
 namespace artillery::detail {
@@ -36,23 +36,18 @@ void restart_check::update(node_step& step) {
   const bool has_dropped_copies = chain.replicas.size() < step.size();
   if (has_dropped_copies && !step.has_reached(started_at_ + former_members_met_after)) return;
   if (!remark_.empty()) step.pending.push_back(remark_);
-  auto peers = survey_.poll(step.lives.other_hosts(), step);
+  const auto peers = survey_.poll(step.lives.other_hosts(), step);
   if (!peers) return;
-  const peer_report own = peers->answered.at(step.settings.id);
-  for (const auto& [who, other] : peers->answered) {
-    // The replica itself compares its log with those of the other replicas in its view.
-    if (lists_node(chain.replicas, who) || !has_more_committed(other, own)) continue;
+  const auto [witness, unheard] = judge_restart(step.settings.id, chain, *peers);
+  if (witness) {
     step.log(log_level::error,
-             step.lives.name_of(who) + " has committed records up to " + std::to_string(other.commit) +
-                 ", but the disk of this node ends at " + std::to_string(own.last.seq) +
-                 ": it was reverted or damaged. So the chain does not continue with this copy. If no "
-                 "other replica is left, run `artillery recover` at the node with the most complete one");
+             explain_refused_restart("the chain", step.lives.name_of(*witness), peers->answered.at(*witness),
+                                     peers->answered.at(step.settings.id)));
     return decide(replication::peer_hint::failed);
   }
-  std::erase_if(peers->silent, [&](const node_id& who) { return lists_node(chain.replicas, who); });
-  if (peers->silent.empty() && has_heard_majority(*peers, chain)) return decide(replication::peer_hint::confirmed);
+  if (unheard.empty() && has_heard_majority(*peers, chain)) return decide(replication::peer_hint::confirmed);
   remark_ = "this node compares its copy with that of " +
-            (peers->silent.empty() ? "a majority of the voters" : step.lives.names_of(peers->silent)) +
+            (unheard.empty() ? "a majority of the voters" : step.lives.names_of(unheard)) +
             " before it restarts the chain";
 }
 

@@ -8,11 +8,8 @@
 
 namespace artillery::detail {
 
-/// Lets the replica here restart its chain from the disk only after the running nodes have been heard.
-///
-/// The replica compares its log with those of its view. But after a shutdown, that view may list only the last node,
-/// whose disk may have been reverted since. If another node has a committed record that this one lacks, the replica
-/// gives up its place. A chain without replicas then reports `data_lost`, and waits for a recovery.
+/// Surveys the hosts for `judge_restart`, and passes the verdict to the replica of the node's own chain. If the only
+/// replica gives up its place, the chain reports `data_lost`, and waits for a recovery.
 class restart_check {
 public:
   void update(node_step& step);
