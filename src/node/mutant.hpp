@@ -59,6 +59,7 @@ enum class node_mutation : std::uint8_t {
   recovers_past_silence,    ///< a recovery takes a silent node for one without a copy
   restarts_uncompared,      ///< the last replica restarts its chain without asking the other nodes
   forgets_twin,             ///< a node does not record that another process has displaced it
+  settles_before_shards,    ///< a wait for a cluster of shards ends as soon as its root has settled
   skips_root_confirmation,  ///< a resize of shards does not check that the root has followed it
 };
 

@@ -107,10 +107,13 @@ void core::dispatch(const frame_header& header, const connection& from, const by
     case frame_kind::settings: return handle_settings(from, frame, step);
     default: break;
   }
-  // R3. A link lives in one epoch only. So this peer breaks the protocol, or the frame is damaged.
+  // R3. A link lives in one epoch only, unless it carries a checkpoint: committed data is true in every epoch.
   if (header.epoch != place_.epoch() && !mutant(mutation::takes_other_epochs)) {
-    ++counters_.refused_epoch;
-    return drop(from, step);
+    if (!carries_checkpoint(from.number)) {
+      ++counters_.refused_epoch;
+      return drop(from, step);
+    }
+    authority_.on_later_epoch(header.epoch, step);
   }
   switch (header.kind) {
     case frame_kind::append: return handle_append(from, header, frame, step);
@@ -118,7 +121,7 @@ void core::dispatch(const frame_header& header, const connection& from, const by
     case frame_kind::watermark_query: return handle_watermark_query(from, frame, step);
     case frame_kind::watermark_reply: return handle_watermark_reply(from, frame, step);
     case frame_kind::checkpoint: return handle_checkpoint(from, frame, step);
-    case frame_kind::position: return handle_position(from, frame, step);
+    case frame_kind::position: return handle_position(from, header, frame, step);
     case frame_kind::committed: return handle_committed(from, frame, step);
     case frame_kind::lapsed: return handle_lapsed(from, step);
     case frame_kind::probe:
@@ -731,7 +734,7 @@ void core::start(const endpoint& listens_at, const step_context& given) {
 
 void core::put_in_force(const chosen_view& chosen, const replica_step& step) {
   authority_.begin_epoch(step.now);
-  close_member_links(step);
+  close_member_links(chosen.view, step);
   const own_past past{log().last(), persistence_.stored_epoch(), restart_.alone_epoch()};
   const view_transition from = place_.adopt(chosen, past, step.now);
   ++counters_.views;
@@ -779,7 +782,7 @@ void core::become_outsider(bool was_listed, bool is_first_view, const replica_st
   } else {
     first = joiner_.begin(was_listed, is_first_view, place_, step);
   }
-  if (first == nullptr) return;
+  if (first == nullptr || carries_checkpoint(links_.to_tail().number())) return;
   links_.to_tail() = links_.link_to(*first);  // `tend` directs each attempt
   poll_link(links_.to_tail(), step);
 }
@@ -816,7 +819,7 @@ void core::forget_view(const step_context& given) {
     put_in_force({place_.view(), place_.chosen_in()}, step);
     step.announce(event::kind::removed);
   }
-  close_member_links(step);
+  close_member_links({}, step);
   while (links_.accepted().size() != 0) drop(connection::stream(links_.accepted().begin()->key), step);
   calls_.close_all(caller_step::of(step));
   callers_.close_all(step);
@@ -1035,9 +1038,14 @@ void core::handle_lapsed(const connection& from, const replica_step& step) {
 
 // --- learners ---
 
-void core::handle_position(const connection& from, const bytes& frame, const replica_step& step) {
+void core::handle_position(const connection& from, const frame_header& header, const bytes& frame,
+                           const replica_step& step) {
+  const learner_feed* const copying = feeds_.copying_on(from.number);
   const auto position = decode_position(frame);
-  if (!position || !feeds_.on_position(from.number, *position, ledger_, step.now)) malformed(from, step);
+  if (!position || !feeds_.on_position(from.number, *position, ledger_, step.now)) return malformed(from, step);
+  // R3: a stream that has outlived its epoch ends with its checkpoint. The learner gets the rest on a new one.
+  const bool has_ended = copying != nullptr && !copying->is_copying();
+  if (has_ended && (copying->opened_in != place_.epoch() || copying->opened_in != header.epoch)) drop(from, step);
 }
 
 /// Makes the next view leave out the learner. It begins anew after a pause that grows each time.
@@ -1440,19 +1448,29 @@ void core::forget_accepted(std::uint64_t number, const replica_step& step) {
   writes_.forget(number, ledger_, place_);
 }
 
+/// Whether a checkpoint is under way on this stream, in either direction.
+bool core::carries_checkpoint(std::uint64_t stream) const noexcept {
+  if (!place_.is_learner()) return feeds_.copying_on(stream) != nullptr;
+  return !ledger_.is_whole() && links_.to_tail().open() && links_.to_tail().number() == stream;
+}
+
 /// Links between replicas end with their epoch. Links of clients stay, since each of their requests contains its epoch.
-void core::close_member_links(const replica_step& step) {
+/// So does that of a checkpoint, which may take hours, if both ends keep their roles in the view `next`.
+void core::close_member_links(const view& next, const replica_step& step) {
+  const auto stays = [&](std::uint64_t stream, const replica_id& learner) {
+    return carries_checkpoint(stream) && place_.continues_copy(learner, next);
+  };
   if (place_.has_successor()) {
     writes_.forget(links_.successor().number(), ledger_, place_);
     links_.successor().close(step.now, random_, step.out);
   }
-  if (has_tail_link()) links_.to_tail().close(step.now, random_, step.out);
+  if (has_tail_link() && !stays(links_.to_tail().number(), self())) links_.to_tail().close(step.now, random_, step.out);
   for (learner_feed& feed : feeds_) feed.path.close(step.now, random_, step.out);
   reads_.tail_link_lost();
   replies_.clear();
   if (mutant(mutation::takes_other_epochs)) return;
   for (const std::uint64_t number : links_.streams()) {
-    if (!links_.is_client(number)) drop(connection::stream(number), step);
+    if (!links_.is_client(number) && !stays(number, links_.find(number)->from)) drop(connection::stream(number), step);
   }
 }
 

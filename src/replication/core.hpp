@@ -346,7 +346,8 @@ private:
   void handle_lapsed(const connection& from, const replica_step& step);
 
   // learners
-  void handle_position(const connection& from, const bytes& frame, const replica_step& step);
+  void handle_position(const connection& from, const frame_header& header, const bytes& frame,
+                       const replica_step& step);
   void expel(learner_feed& feed, copy_failure cause, const replica_step& step);
   void reach_learners(const replica_step& step);
   void handle_checkpoint(const connection& from, const bytes& frame, const replica_step& step);
@@ -376,7 +377,8 @@ private:
   void drop_opened(outgoing_link& link, const replica_step& step);
   void forget_opened(const outgoing_link& link, const replica_step& step);
   void forget_accepted(std::uint64_t number, const replica_step& step);
-  void close_member_links(const replica_step& step);
+  [[nodiscard]] bool carries_checkpoint(std::uint64_t stream) const noexcept;
+  void close_member_links(const view& next, const replica_step& step);
 
   replica_config config_;  // its `self` is the first name; `place_` has the current one
   std::uint32_t cluster_;

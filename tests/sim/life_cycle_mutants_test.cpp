@@ -3,12 +3,12 @@
 #include <cstdint>
 
 #include "catch.hpp"
-#include "chains/mutant.hpp"
 #include "chains/placement/disk_room.hpp"
 #include "node/asking_node.hpp"
 #include "node/leave/leave_procedure.hpp"
 #include "node/mutant.hpp"
 #include "node/procedures/operator_sequence.hpp"
+#include "replication/mutant.hpp"
 #include "sim/planting.hpp"
 
 namespace artillery::detail::survey_tests {
@@ -98,7 +98,7 @@ TEST_CASE("mutant: the planner chooses a disk without room to compact the copy",
   };
   CHECK(fits_in(3 * shard_bytes));
   CHECK_FALSE(fits_in(2 * shard_bytes));
-  const planting mistake{chains::chains_mutation::plans_without_room};
+  const planting mistake{replication::mutation::copies_ignore_room};
   CHECK(fits_in(2 * shard_bytes));
 }
 

@@ -436,7 +436,7 @@ struct client_config {
 /// Why a tail gave up the copy for a learner. With the last four, the learner exceeded `backlog_bytes_max`.
 enum class copy_failure : std::uint8_t {
   none,           ///< no copy was given up
-  link_lost,      ///< the learner's connection ended, or the view changed
+  link_lost,      ///< the learner's connection ended, or the tail changed
   store_failed,   ///< the tail's store threw an exception
   older_release,  ///< the learner's release takes no records during a snapshot
   slow_disk,      ///< the learner's disk is much slower than the tail's, or hangs

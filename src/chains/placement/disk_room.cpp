@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "chains/mutant.hpp"
 #include "replication/interface/disk_margin.hpp"
+#include "replication/mutant.hpp"
 
 namespace artillery::chains {
 
@@ -53,7 +53,7 @@ std::uint64_t disk_room::needed(const node_row& node, const std::vector<std::siz
 
 std::uint64_t disk_room::missing(const node_row& node, const std::vector<std::size_t>& wanted,
                                  std::size_t chain) const {
-  if (!node.free_bytes || mutant(chains_mutation::plans_without_room)) return 0;
+  if (!node.free_bytes || mutant(replication::mutation::copies_ignore_room)) return 0;
   const std::uint64_t all = needed(node, wanted, chain);
   return all - std::min(all, *node.free_bytes);
 }

@@ -180,7 +180,7 @@ bool operator_sequence::keeps_waiting(open_call& one, const call_result& result,
     one.result.error = errc::busy;
     return false;
   }
-  if (!result.error && result.text.empty()) return false;
+  if (!result.error && (result.text.empty() || mutant(node_mutation::settles_before_shards))) return false;
   if (!result.error || reason.empty())
     reason = result.error ? "the placement table does not answer: " + result.error.message() : result.text;
   const time_point until = one.until.value();

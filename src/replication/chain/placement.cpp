@@ -55,6 +55,14 @@ bool placement::has_link_to(const node_id& who) const {
   return has_predecessor() && is(predecessor());
 }
 
+bool placement::continues_copy(const replica_id& learner, const replication::view& next) const noexcept {
+  const auto listed = std::ranges::find(view_.learners, learner, &member::id);
+  if (listed == view_.learners.end() || removed_ || mutant(mutation::view_change_ends_copy)) return false;
+  // After a force, the chain has another history.
+  const bool has_same_history = next.epoch > view_.epoch && next.epoch - view_.epoch < epoch_jump_min;
+  return has_same_history && next.replicas.back() == tail() && std::ranges::count(next.learners, *listed) != 0;
+}
+
 bool placement::is_listed_as_learner() const noexcept {
   return replication::is_learner(view_, self_);
 }

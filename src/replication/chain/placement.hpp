@@ -104,6 +104,8 @@ public:
   [[nodiscard]] const member& successor() const noexcept { return view_.replicas[position_ + 1]; }
   [[nodiscard]] const member& predecessor() const noexcept { return view_.replicas[position_ - 1]; }
   [[nodiscard]] bool has_link_to(const node_id& who) const;
+  /// Whether the tail of the view in force would go on sending its checkpoint to `learner` in the view `next`.
+  [[nodiscard]] bool continues_copy(const replica_id& learner, const replication::view& next) const noexcept;
 
   // --- this node outside the chain ---
 

@@ -146,7 +146,7 @@ bool space_policy::had_copy(const persistence& own) const noexcept {
 
 /// Whether this is a new copy beside other chains. It must not stop their writes, however much its own chain needs it.
 bool space_policy::is_guest(const persistence& own) const noexcept {
-  return own.space().is_shared() && !had_copy(own);
+  return own.space().is_shared() && !had_copy(own) && !mutant(mutation::copies_ignore_room);
 }
 
 bool space_policy::needs_checkpoint(const persistence& own) const noexcept {

@@ -40,7 +40,8 @@ struct learner_feed {
   static constexpr std::uint64_t parts_max = 4;
 
   replica_id id;
-  std::uint64_t stream = 0;  // 0: none
+  std::uint64_t stream = 0;     // 0: none
+  std::uint64_t opened_in = 0;  // the epoch of that stream
   phase state = phase::away;
   time_point since{};  // when it got or lost its stream
   bool congested = false;
@@ -108,6 +109,8 @@ struct learner_feed {
   }
   [[nodiscard]] bool interleaves() const noexcept { return version >= stream_version_with_interleaving; }
   [[nodiscard]] bool is_fed() const noexcept { return state == phase::records; }
+  /// Whether it has yet to confirm a part of a checkpoint that has begun.
+  [[nodiscard]] bool is_copying() const noexcept { return state == phase::checkpoint || parts_taken < parts_sent; }
   [[nodiscard]] bool is_to_be_reached() const noexcept { return !is_reached && stream != 0; }
   [[nodiscard]] bool takes_parts() const noexcept { return !congested && parts_sent - parts_taken < parts_max; }
   /// Whether the log must keep the records after `position` for it.

@@ -199,6 +199,10 @@ void learner_feeds::begin_epoch(const link_table& links, const replica_step& ste
   for (const member& each : step.place.view().learners) {
     const auto known =
         std::find_if(before.begin(), before.end(), [&](const learner_feed& f) { return f.id == each.id; });
+    if (known != before.end() && known->stream != 0) {
+      feeds_.push_back(std::move(*known));
+      continue;
+    }
     feeds_.push_back({.id = each.id,
                       .since = step.now,
                       .path = links.link_to(each),
@@ -225,9 +229,15 @@ const learner_feed* learner_feeds::find(const replica_id& who) const noexcept {
   return found == feeds_.end() ? nullptr : &*found;
 }
 
+const learner_feed* learner_feeds::copying_on(std::uint64_t stream) const noexcept {
+  const auto found = std::ranges::find(feeds_, stream, &learner_feed::stream);
+  return found != feeds_.end() && found->is_copying() ? &*found : nullptr;
+}
+
 void learner_feeds::connected(std::uint64_t stream, const hello& peer, time_point now) noexcept {
   learner_feed& feed = *find(peer.from);
   feed.stream = stream;
+  feed.opened_in = peer.epoch;
   feed.since = now;
   feed.near_at = now;
   feed.version = peer.speaks;
@@ -307,7 +317,9 @@ bool learner_feeds::synchronise(learner_feed& feed, bool tail_commits, const led
     return false;
   }
   if (feed.state == learner_feed::phase::checkpoint) send_records_between_parts(feed, data, step);
-  if (feed.state == learner_feed::phase::records) send_backlog(feed, data, step);
+  // R3: records that may be uncommitted need a stream of this epoch.
+  if (feed.is_fed() && (feed.opened_in == step.place.epoch() || mutant(mutation::takes_other_epochs)))
+    send_backlog(feed, data, step);
   return true;
 }
 
@@ -403,7 +415,13 @@ void learner_feeds::describe(replica_status& into, const ledger& data) const {
 void learner_feeds::hash(detail::state_hash& into, time_point now) const {
   into.add(feeds_.size());
   for (const learner_feed& feed : feeds_) {
-    into.add(feed.id.node).add(feed.stream).add(feed.state).add(feed.congested).add(feed.lags).add(feed.next_part);
+    into.add(feed.id.node)
+        .add(feed.stream)
+        .add(feed.opened_in)
+        .add(feed.state)
+        .add(feed.congested)
+        .add(feed.lags)
+        .add(feed.next_part);
     into.add(feed.copying != 0)
         .add(feed.sessions.size())
         .add(feed.objects.size())

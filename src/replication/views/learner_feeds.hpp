@@ -18,7 +18,8 @@ namespace artillery::replication {
 /// Empty at other nodes. `catch_up` is the learner's side.
 class learner_feeds {
 public:
-  /// A replica that was the tail before continues from where its learners stand.
+  /// A replica that was the tail before continues from where its learners stand. A feed that still has its stream goes
+  /// on with its checkpoint.
   void begin_epoch(const link_table& links, const replica_step& step);
 
   [[nodiscard]] bool empty() const noexcept { return feeds_.empty(); }
@@ -32,6 +33,8 @@ public:
 
   // --- a learner's stream ---
 
+  /// Returns the feed whose checkpoint is under way on this stream, or null.
+  [[nodiscard]] const learner_feed* copying_on(std::uint64_t stream) const noexcept;
   void connected(std::uint64_t stream, const hello& peer, time_point now) noexcept;
   void link_changed(std::uint64_t stream, link_state state) noexcept;
   /// A learner of an older release ends its stream at a value above its own limit. Synchronising it would fail again

@@ -151,7 +151,7 @@ void probe_rounds::run_round(const probe_step& step) {
 
 void probe_rounds::probe(peer& whom, const probe_step& step) {
   const learner_feed* const feed = step.feeds.find(whom.id);
-  const bool is_receiving = feed != nullptr && (!feed->is_fed() || feed->parts_taken < feed->parts_sent);
+  const bool is_receiving = feed != nullptr && (!feed->is_fed() || feed->is_copying());
   const probe_path path = is_receiving ? probe_path{} : step.links.path_to(whom.id, step.place);
   if (std::exchange(whom.stream, path.stream) != path.stream) {
     whom.times.cancel();

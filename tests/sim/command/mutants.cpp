@@ -64,13 +64,14 @@ room operations_with_mutants() {
   using log = artillery::replication::machines::log_mutation;
   add(artillery::detail::node_mutation_names,
       std::set{node::leaves_with_last_copy, node::never_replaces_voter, node::keeps_one_copy, node::votes_wait_for_copy,
-               node::waits_before_restart, node::recovers_past_silence, node::restarts_uncompared, node::forgets_twin},
-      std::set{node::forgets_silent_nodes, node::bare_voter_goes, node::ignores_nomination,
-               node::skips_root_confirmation});
+               node::waits_before_restart, node::recovers_past_silence, node::restarts_uncompared, node::forgets_twin,
+               node::forgets_silent_nodes, node::settles_before_shards},
+      std::set{node::bare_voter_goes, node::ignores_nomination, node::skips_root_confirmation});
   add(artillery::chains::chains_mutation_names,
       std::set{shards::leaves_last_copy, shards::forgives_crash_loop, shards::restarts_shard_uncompared},
-      std::set{shards::plans_without_room});
-  add(artillery::replication::mutation_names, std::set{chain::no_lease_check, chain::unknown_said_as_failed});
+      std::set{shards::settles_with_kept_copy});
+  add(artillery::replication::mutation_names, std::set{chain::no_lease_check, chain::unknown_said_as_failed,
+                                                       chain::view_change_ends_copy, chain::copies_ignore_room});
   add(artillery::membership::mutation_names,
       std::set{members::no_deduplication, members::no_message_deduplication, members::notices_suffice});
   add(artillery::replication::machines::log_mutation_names, std::set{log::barrier_skips_apply});

@@ -35,6 +35,10 @@ std::vector<host_record*> faults::choose_victims(const step& what, detail::rando
   std::vector<host_record*> all = site_.hosts_where([](const host_record& each) { return each.is_in_cluster(); });
   random.shuffle(all);
   if (what.kind == step_kind::power_cut || what.kind == step_kind::entry_fails) return all;
+  if (what.hosts == step::all_retiring) {
+    std::erase_if(all, [](const host_record* each) { return each->role != host_role::retiring; });
+    return all;
+  }
   const replication::view chain = site_.chosen_view({});
   const auto lists = [](const auto& members, const host_record* at) {
     return detail::lists_node(members, at->at.directory.id);

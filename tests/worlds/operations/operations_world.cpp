@@ -27,6 +27,7 @@ public:
     });
     site_.repeat(1s, [this] {
       for (host_record& each : site_.hosts) each.disk.announce();
+      for (host_record& each : site_.hosts) site_.check_copy(each);
       site_.check_votes();
       return true;
     });

@@ -177,8 +177,10 @@ private:
       last.seed = random.next();
       if (last.kind == step_kind::lost_disk || last.kind == step_kind::reverted_disk) draw_outage_around(last);
       add_step(last, !next.family || options_.has(*next.family));
+      if (last.kind == step_kind::retire && last.hosts > 1) draw_split_after(last);
     }
     draw_disaster(root_.fork("disaster"), last.at);
+    std::ranges::sort(plan_.steps, {}, [](const step& each) { return std::pair{each.at, each.choice}; });
   }
 
   void add_step(step drawn, bool is_drawn) {
@@ -199,6 +201,18 @@ private:
               .seed = random.next()},
              is_drawn && (is_planned || options_.has(fault_family::crash)));
     loss.at += lead;
+  }
+
+  /// Old and new hosts are often behind different switches. So a third of the long rollouts lose the way between them.
+  void draw_split_after(const step& rollout) {
+    detail::random random = detail::random{rollout.seed}.fork("split");
+    if (plan_.copy_takes() < 8s || !random.chance(1, 3)) return;
+    add_step({.kind = step_kind::partition,
+              .at = rollout.at + draw_scale(random, 1s, 16s),
+              .length = draw_scale(random, 8s, 64s),
+              .hosts = step::all_retiring,
+              .seed = random.next()},
+             options_.has(fault_family::partition));
   }
 
   /// No further step would be of use after it.

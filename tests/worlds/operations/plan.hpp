@@ -69,6 +69,9 @@ inline constexpr auto step_kind_names = detail::enumerator_names<step_kind, step
 }
 
 struct step {
+  /// As `hosts`: those that have got their signal, and will not return.
+  static constexpr std::size_t all_retiring = 0;
+
   step_kind kind = step_kind::add;
   duration at{};  ///< from the beginning of the steps
   duration length{};

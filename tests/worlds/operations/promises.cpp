@@ -24,6 +24,7 @@ quotation source_of(promise which) noexcept {
               "A node that the cluster still needs keeps serving until another one has taken its place"};
     case promise::floor: return {life_cycle_page, "at least two copies of each chain with a size of three or more"};
     case promise::votes: return {life_cycle_page, "Votes move first, and wait for no copy."};
+    case promise::progress: return {life_cycle_page, "A copy continues while votes move."};
     case promise::restart:
       return {life_cycle_page, "You promise that the node returns with its directory, and it stops at once."};
     case promise::drain: return {life_cycle_page, "A *drain* moves all replicas and the vote away from a node."};

@@ -17,6 +17,7 @@ enum class promise : std::uint8_t {
   leave,            ///< a host that has left may be destroyed
   floor,            ///< without faults, it leaves two copies of three
   votes,            ///< no vote waits for a copy
+  progress,         ///< a copy survives view changes
   restart,          ///< a node that will return does not wait
   drain,            ///< a host that was drained may be destroyed
   fullest_copy,     ///< a recovery keeps what the running nodes have

@@ -200,6 +200,19 @@ void site::check_votes() {
     verdicts.breach(promise::votes, "the vote of a host that is gone waits for a copy");
 }
 
+/// A full disk gives up a copy.
+void site::check_copy(host_record& which) {
+  const std::optional<copy_progress> before = std::exchange(which.copy, std::nullopt);
+  if (!which.is_awake() || has_fault_since(now() - 10s) || plan.percent_full.front() != 0) return;
+  if (!detail::lists_node(chosen_view({}).learners, which.at.directory.id)) return;
+  const replication::replica_status here = which.at.process->modules().facts().replica;
+  if (here.role != replication::role::learner || here.has_copy) return;
+  which.copy = {here.self, here.view.replicas.back().id, here.objects_received};
+  if (before && before->learner == here.self && before->tail == which.copy->tail &&
+      before->objects > here.objects_received)
+    verdicts.breach(promise::progress, "the copy at " + which.name() + " starts over, although the tail has stayed");
+}
+
 void site::expect_quick_exit(const host_record& which) {
   constexpr duration patience = 30s;
   world.schedule(now() + patience, [this, &which, since = now(), process = std::weak_ptr{which.at.process}] {

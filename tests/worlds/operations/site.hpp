@@ -30,6 +30,13 @@ enum class host_role : std::uint8_t {
   twin         ///< runs with a copy of another host's directory
 };
 
+/// How far a learner has received a checkpoint.
+struct copy_progress {
+  replication::replica_id learner;
+  replication::replica_id tail;
+  std::uint64_t objects = 0;
+};
+
 /// The ground truth about one host.
 struct host_record {
   explicit host_record(machine& of) : at{of}, disk{of} {}
@@ -44,7 +51,8 @@ struct host_record {
   time_point silent_from{};   ///< beginning of its last time without a process or without a working network
   time_point silent_until{};  ///< the end of that; the present while it lasts
   time_point firewalled_until{};
-  time_point moved_at{};  ///< last change of its address
+  time_point moved_at{};              ///< last change of its address
+  std::optional<copy_progress> copy;  ///< as of the last look
 
   /// Whether its process runs and is not paused.
   [[nodiscard]] bool is_awake() const noexcept { return at.process != nullptr && !at.process->modules().is_paused(); }
@@ -106,6 +114,7 @@ public:
   /// Returns why a majority or all replicas of a chain no longer exist, if that is so.
   [[nodiscard]] std::optional<destruction> permanent_loss();
   void check_votes();
+  void check_copy(host_record& which);
   void expect_quick_exit(const host_record& which);
   [[nodiscard]] bool are_queries_exhausted_since(time_point since) const;
 
