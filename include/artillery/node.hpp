@@ -146,7 +146,8 @@ public:
   /// size of three on. It serves meanwhile. If no running node could take its place, it does not wait: data that is
   /// only in its memory is then lost. The log and `node_status::leave_remark` explain what the node waits for. The
   /// leader of a `replicated_log` resigns, so its accepted entries finish. With `how.force()` or `how.restart()`, the
-  /// node waits for no other one.
+  /// node waits for no other one. A further call joins the leave: the latest timeout applies to all calls, and so does
+  /// `force` or `restart`.
   /// With a `replicated_log`, a copy includes a complete machine. So let the log run until this call completes.
   /// That also applies to a node whose log has stopped, and to a spare with entries on disk. The call does not wait if
   /// no replica remains, or if the logs of both nodes have stopped and the other one was complete.

@@ -22,6 +22,16 @@ std::string explain_stall(stall_cause cause, const host_list::host& node) {
   return "its copy stops, or starts over again and again";
 }
 
+/// The shards keep the place of an absent node for `replace_after`, so nothing may be moving.
+std::string explain_absent_nodes(const table_rows& table, const host_list& hosts) {
+  std::string text;
+  for (const auto& [id, row] : table.nodes) {
+    if (!hosts.is_present(id) && !row.is_draining && !chains_wanted_at(table, id).empty())
+      text += "; " + hosts.name_of(id) + " is absent: start it, or drain it if it will not return";
+  }
+  return text;
+}
+
 }  // namespace
 
 std::string explain_shortage(const space_shortage& lacking) {
@@ -63,7 +73,7 @@ std::string pending_changes(const settings& own, const table_rows& table, const 
   const placement loads{table, hosts, now - own.replace_after, now - knobs::unfit_patience.value()};
   if (const space_shortage lacking_space = loads.shortage(); lacking_space.copies != 0)
     text += "; " + explain_shortage(lacking_space);
-  if (!text.empty()) return text;
+  if (!text.empty()) return text + explain_absent_nodes(table, hosts);
   for (const auto& [id, each] : hosts.all()) {
     const bool joins = each.tag.cluster == table.cluster.id || (each.tag.cluster == 0 && !table.cluster.is_alone);
     if (each.is_present && joins && !table.nodes.contains(id)) return "adding the node " + hosts.name_of(id);

@@ -245,6 +245,7 @@ void node_core::update(node_facts facts, node_output& out) {
   diagnose(step);
   report_.size = step.known_size;
   report_.pending = step.pending;
+  report_.is_going = leave_.is_going();
   if (!stop_check_.is_idle()) check_stops(step);
   sequence_.take_results(step);
   peers_.send_questions(step);

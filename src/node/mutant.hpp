@@ -51,6 +51,7 @@ enum class node_mutation : std::uint8_t {
   settles_without_log,        ///< a replica counts as complete while its state machine catches up
   // The following ones belong to `./dev sim operations`.
   forgets_silent_nodes,     ///< a call takes a node for gone that has answered it, and has then been declared failed
+  retry_forgets_offers,     ///< the retry of a leave does not wait for a silent node that has offered to the first call
   keeps_one_copy,           ///< a leave needs only one other copy in a chain of three
   bare_voter_goes,          ///< a needed voter without a replica does not wait for the copies of others
   votes_wait_for_copy,      ///< only a replica takes the vote of a node that leaves or is absent

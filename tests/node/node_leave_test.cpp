@@ -88,6 +88,9 @@ TEST_CASE("a node with the last complete copy leaves after another node has rece
   // Both nodes are back, but have no data yet.
   REQUIRE_FALSE(here.leave(*three[2], leave_options{15s}));
   REQUIRE(here.all.until([&] { return three[2]->ended.has_value(); }));
+  const std::vector<artillery::finding> left = three[2]->node->status().health.findings;
+  REQUIRE(left.size() == 1);
+  CHECK(left.front().code == artillery::finding_code::not_running);
   CHECK(here.read(a, "k") == "kept");
   CHECK(here.read(b, "k49") == std::string(10'000, 'v'));
   CHECK_FALSE(here.put(a, "k", "on"));

@@ -37,6 +37,8 @@ std::string progress_of(const replication::replica_status& here, const node_id& 
   if (here.view.storage != replication::storage_mode::memory &&
       std::any_of(here.without_storage.begin(), here.without_storage.end(), is_it))
     return " runs an older release, which cannot join a chain on disks (upgrade it)";
+  const bool is_tail = here.role == replication::role::tail || here.role == replication::role::single;
+  if (!is_tail && lists_node(here.view.learners, who)) return " receives a copy (the status of the tail shows how far)";
   return " has not begun to copy";
 }
 

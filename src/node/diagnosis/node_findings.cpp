@@ -42,7 +42,7 @@ void examine_formation(const examined_node& node, const finding_sink& found) {
 
 void examine_directory(const examined_node& node, const finding_sink& found) {
   const node_facts& facts = node.facts;
-  if (facts.votes.voted_genesis != 0 && !facts.votes.votes)
+  if (facts.votes.voted_genesis != 0 && !facts.votes.votes && !node.report.is_going)
     found.add(finding_code::vote_unwritable, "this node cannot vote, since it cannot write to its directory",
               "free space there, or see the log");
   for (const std::string& each : facts.unused_logs) found.add(finding_code::data_unused, explain_unused_log(each));
@@ -311,6 +311,8 @@ std::vector<finding> examine_node(const examined_node& node) {
   std::vector<finding> all;
   const finding_sink found{all, node.settings.id};
   examine_formation(node, found);
+  if (node.report.is_going && node.report.code == finding_code::not_running)
+    return all;  // the other facts are outdated
   const examined_replica own{.status = node.facts.replica,
                              .node = node.settings.id,
                              .now = node.facts.now,

@@ -21,6 +21,7 @@ struct node_report {
   std::vector<finding> remote{};               ///< of other nodes, from the last survey
   replication::chain_size size{};
   std::vector<std::string> pending{};  ///< see `node_step::pending`
+  bool is_going = false;               ///< its leave no longer waits, so it gives up its replica and its vote
 };
 
 /// Returns the view that `node::chain` returns.

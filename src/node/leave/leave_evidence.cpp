@@ -47,6 +47,11 @@ bool is_named_voter(const survey_result& peers, const node_step& step) {
 
 }  // namespace
 
+leave_evidence::leave_evidence(time_point since, peer_reports offers)
+    : since_{since}, scope_{offers.empty() ? scope::view : scope::all_members} {
+  survey_.remember(std::move(offers));
+}
+
 std::optional<leave_findings> leave_evidence::update(node_step& step) {
   if (!needs_survey(step)) return leave_findings{{{{step.settings.id, own_report(step)}}}};
   if (step.settings.chains != 0) scope_ = scope::all_members;  // any member may hold a shard

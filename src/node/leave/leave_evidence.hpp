@@ -22,7 +22,8 @@ struct leave_findings {
 /// that leave, at least one knows of the other.
 class leave_evidence {
 public:
-  explicit leave_evidence(time_point since) noexcept : since_{since} {}
+  /// `offers`: those of an earlier leave, after which the node has stayed.
+  leave_evidence(time_point since, peer_reports offers);
 
   /// Returns no value until the nodes that matter have been asked.
   [[nodiscard]] std::optional<leave_findings> update(node_step& step);
@@ -30,6 +31,7 @@ public:
   [[nodiscard]] bool confirm(node_step& step);
   /// The next `confirm` needs a new round in any case.
   void invalidate() noexcept { asked_in_.reset(); }
+  [[nodiscard]] peer_reports offers() const { return survey_.offers(); }
 
 private:
   /// Most leaves need no successor, and a large cluster has many members that could be none.
@@ -42,7 +44,7 @@ private:
   time_point since_;
   std::optional<time_point> stuck_since_;
   call_survey survey_;
-  scope scope_ = scope::view;
+  scope scope_;
   std::optional<std::uint64_t> asked_in_;  ///< epoch of the view in which the last `ask_again` was made
 };
 

@@ -59,7 +59,7 @@ std::string joined_remarks(const std::string& one, const std::string& other) {
 }  // namespace
 
 void leave_procedure::begin(call_id call, std::string reason, const leave_options& how, time_point now) {
-  request& own = request_ ? *request_ : request_.emplace(now);
+  request& own = request_ ? *request_ : request_.emplace(now, offers_);
   own.calls.push_back(call);
   if (own.reason.empty()) own.reason = std::move(reason);
   own.until = std::max(own.until, deadline_after(now, how.timeout()).value_or(time_point::max()));
@@ -190,12 +190,13 @@ void leave_procedure::report_wait(request& own, std::string text, node_step& ste
   own.remark = std::move(text);
   if (step.now < own.since + remark_delay || step.now < own.logged_at + remark_interval) return;
   own.logged_at = step.now;
-  step.log(log_level::warning, "leaving: " + own.remark + std::string{how_to_end_wait});
+  step.log(log_level::warning, "leaving: " + own.remark + how_to_end_wait(step.settings));
 }
 
 void leave_procedure::stay(const std::string& remark, node_step& step) {
   request own = std::exchange(request_, std::nullopt).value();
   ARTILLERY_INVARIANT(own.reached != stage::goes);
+  if (!mutant(node_mutation::retry_forgets_offers)) offers_ = own.evidence.offers();
   own.place.undo(step);
   if (own.notice) step.act(action::leave_shards{});
   step.log(log_level::error, explain_stay(remark));

@@ -41,7 +41,7 @@ private:
 
   /// All calls of one leave. It ends if the node stays after all.
   struct request {
-    explicit request(time_point now) noexcept : since{now}, evidence{now} {}
+    request(time_point now, const peer_reports& offers) : since{now}, evidence{now, offers} {}
 
     std::vector<call_id> calls;
     std::string reason;
@@ -75,6 +75,8 @@ private:
   static void complete(request& own, std::error_code error, node_step& step);
 
   std::optional<request> request_;
+  /// Of the last leave that has failed. They stand for the next one: a retry during an outage must not lose the data.
+  peer_reports offers_;
 };
 
 }  // namespace artillery::detail

@@ -21,6 +21,13 @@ std::string explain_wait(const leave_findings& found, const node_step& step) {
   return text + note_on_root(step.settings);
 }
 
+std::string how_to_end_wait(const node_settings& settings) {
+  if (!settings.stores_objects) return ". `artillery leave --force` ends the wait, which may lose data";
+  return ". If this node returns with its directory, `artillery leave --restart` ends the wait, and the cluster may "
+         "stop "
+         "until then. Otherwise `--force` does, which may lose data";
+}
+
 std::string explain_stay(const std::string& remark) {
   return "this node does not leave: it has the only complete copy of some data, or a vote that the majority needs. "
          "Leave later, or by force, which may lose the data. It was " +

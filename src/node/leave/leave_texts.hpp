@@ -8,14 +8,12 @@
 // What a leaving node tells its operator.
 namespace artillery::detail {
 
-inline constexpr std::string_view how_to_end_wait =
-    ". If this node returns with its directory, `artillery leave --restart` ends the wait, and the cluster may stop "
-    "until then. Otherwise `--force` does, which may lose data";
 inline constexpr std::string_view restart_needs_disk_advice =
     "this node keeps its data only in memory, so it cannot return with it. Leave without `restart`";
 
 /// Says for whom the node waits. The verdict must be worth waiting.
 [[nodiscard]] std::string explain_wait(const leave_findings& found, const node_step& step);
+[[nodiscard]] std::string how_to_end_wait(const node_settings& settings);
 /// Says why the call fails. `remark`: what the node has waited for.
 [[nodiscard]] std::string explain_stay(const std::string& remark);
 /// Says what the node's own chain lacks without it; empty if it lacks nothing. `was_dropped`: during this leave.

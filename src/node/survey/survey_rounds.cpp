@@ -54,6 +54,12 @@ std::optional<survey_result> call_survey::update(const std::vector<node_id>& nod
   return peers;
 }
 
+peer_reports call_survey::offers() const {
+  peer_reports all = answers_;
+  std::erase_if(all, [](const auto& each) { return !each.second.can_host; });
+  return all;
+}
+
 void call_survey::ask_again(const std::vector<node_id>& nodes, node_step& step) {
   rounds_.restart();
   is_current_ = false;

@@ -48,6 +48,10 @@ public:
   /// Begins a round at once. Until it has ended, `is_current` is false.
   void ask_again(const std::vector<node_id>& nodes, node_step& step);
   [[nodiscard]] bool is_current() const noexcept { return is_current_; }
+  /// Returns the last answers of the nodes that stay and can host.
+  [[nodiscard]] peer_reports offers() const;
+  /// Counts these as answers to this call. They are never fresh.
+  void remember(peer_reports earlier) { answers_.merge(earlier); }
 
 private:
   survey_rounds rounds_;

@@ -207,9 +207,9 @@ detail::call_id node_process::expect_result(result_handler done) {
   return last_call_;
 }
 
-void node_process::leave(const leave_options& how) {
+void node_process::leave(const leave_options& how, result_handler done) {
   has_begun_leave_ = true;
-  core_.leave(++last_call_, {}, how, modules_.now());
+  core_.leave(done ? expect_result(std::move(done)) : ++last_call_, {}, how, modules_.now());
   update_soon();
 }
 

@@ -58,7 +58,7 @@ public:
   // --- the user's calls; they do not wait for a chain, but fail with `errc::not_serving` ---
   void read(const bytes& key, time_point deadline, const answer_handler& done, chain_choice chain = {});
   void call(const simulated_modules::client_input& input, const answer_handler& done, chain_choice chain = {});
-  void leave(const leave_options& how = {});
+  void leave(const leave_options& how = {}, result_handler done = {});
   void survey(result_handler done);
   void force(bool accepts_older_copy, result_handler done);
   void replace(const node_id& gone, const node_id& by, result_handler done);

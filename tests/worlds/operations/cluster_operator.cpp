@@ -85,8 +85,16 @@ void cluster_operator::signal(host_record& which, host_role next) {
   site_.cluster.note("leaves", which.at);
   // Half of the operators use `--restart` where they could.
   const bool restarts = next == host_role::restarting && site_.random_for("restart flag").chance(1, 2);
-  which.at.process->leave(leave_options{duration::max()}.restart(restarts));  // as an agent does
+  leave(which, leave_options{site_.plan.leave_timeout}.restart(restarts));
   if (restarts) site_.expect_quick_exit(which);
+}
+
+/// A program repeats a leave that has failed.
+void cluster_operator::leave(host_record& which, const leave_options& how) {
+  const auto repeat = [this, &which, how, process = std::weak_ptr{which.at.process}](const detail::call_result& ended) {
+    if (ended.error == errc::last_copy && !process.expired()) leave(which, how);
+  };
+  which.at.process->leave(how, repeat);
 }
 
 /// For a host that is retiring, this is a fault: its successor may go away.

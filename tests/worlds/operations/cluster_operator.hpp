@@ -45,6 +45,7 @@ private:
   [[nodiscard]] std::vector<host_record*> choose_members(const step& what);
   [[nodiscard]] std::size_t staying() const;
   [[nodiscard]] bool may_retire(const host_record& which) const;
+  void leave(host_record& which, const leave_options& how);
   void signal(host_record& which, host_role next);
   void restart(host_record& which, time_point returns_at);
   [[nodiscard]] host_record* begin_call(open_call& call);

@@ -91,6 +91,8 @@ private:
     if (plan_.layout != layout::shards) plan_.size = size;
     plan_.spares = std::min(spares, std::max(options_.nodes.value_or(plan::hosts_max), plan_.size) - plan_.size);
     plan_.replace_after = draw_scale(random, 4s, 64s);
+    detail::random of_leaves = root_.fork("leave timeout");
+    if (of_leaves.chance(1, 5)) plan_.leave_timeout = draw_scale(of_leaves, 2s, 64s);
     plan_.has_leases = !keeps(random.chance(1, 5)) || plan_.layout == layout::shards;
     plan_.has_slew = keeps(random.chance(1, 4)) && options_.has(fault_family::clock);
     plan_.has_engines = keeps(random.chance(1, 5));
@@ -253,6 +255,7 @@ void describe_cluster(const plan& drawn, std::vector<std::pair<std::string, std:
         {drawn.commits_groups, ", commits groups"}}) {
     if (is_set) cluster += text;
   }
+  if (drawn.leave_timeout != duration::max()) cluster += ", leaves time out after " + text_of_time(drawn.leave_timeout);
   lines.emplace_back("cluster", cluster);
   lines.emplace_back("data",
                      std::to_string(drawn.data_bytes) + " bytes, copied in " + text_of_time(drawn.copy_takes()));

@@ -103,7 +103,8 @@ struct plan {
   bool has_slew = false;
   bool has_engines = false;
   duration replace_after{};
-  bool adopts_database = false;  ///< see `log_settings`, also for the next one
+  duration leave_timeout = duration::max();  ///< an agent has none
+  bool adopts_database = false;              ///< see `log_settings`, also for the next one
   bool commits_groups = false;
   bool elects_leader = false;  ///< only the leader submits entries
 

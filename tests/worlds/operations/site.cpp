@@ -172,8 +172,9 @@ std::optional<promise> site::promise_of_leave(const host_record& which) {
   return promise::leave;
 }
 
-/// A full disk takes no second copy, and a resize changes the floor.
+/// A full disk takes no second copy, a resize changes the floor, and a timeout ends the wait for it.
 void site::check_copies_left(const host_record& retired) {
+  if (now() - retired.signalled_at >= plan.leave_timeout) return;
   if (plan.size < 3 || plan.has(step_kind::resize) || plan.percent_full.front() != 0 || !rollbacks.empty()) return;
   for (const chain_choice chain : data_chains()) {
     const std::vector<replication::member> replicas = chosen_view(chain).replicas;

@@ -59,8 +59,9 @@ exit_code run_leave(const leave_options& options) {
     throw still_leaving(options);
   const std::string lack = output::field_text(reply, "lacks");
   if (!lack.empty())
-    output::print_to_error(
-        "artillery: warning: " + std::string{lack + (options.restart ? "" : ". Keep the agent's directory")} + "\n");
+    output::print_to_error("artillery: warning: " +
+                           std::string{lack + (options.restart ? "" : ". If the agent has a directory, keep it")} +
+                           "\n");
   nlohmann::json result{{"left", true}};
   if (!lack.empty()) result["lacks"] = lack;
   output::print(options.common.format, result, {});
