@@ -1074,7 +1074,11 @@ void core::handle_checkpoint(const connection& from, const bytes& frame, const r
     catch_up_.give_up_copy(ledger_, persistence_, step);
     return drop(from, step);
   }
-  act_on(catch_up_.on_checkpoint(*part, settings_.disks(), ledger_, persistence_, step), from, step);
+  const checkpoint_verdict verdict = catch_up_.on_checkpoint(*part, settings_.disks(), ledger_, persistence_, step);
+  if (verdict != checkpoint_verdict::taken || !ledger_.is_whole()) return act_on(verdict, from, step);
+  // If the tail cannot tell the size of its data, only now is it known. A replica without room would stop the writes.
+  poll_space(step);
+  if (!space_.may_join(persistence_, place_, config_)) drop(from, step);
 }
 
 void core::act_on(checkpoint_verdict verdict, const connection& from, const replica_step& step) {
