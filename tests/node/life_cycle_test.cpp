@@ -207,7 +207,8 @@ TEST_CASE("a report survives its encoding, and a cut one is refused or read as t
                          .lineage = {7, 3, 3, 900, {5, 6}},
                          .missing = {"db1"},
                          .named_voters = ids("d"),
-                         .later_voters = ids("bd"),
+                         .newest_voters = ids("bd"),
+                         .voters_epoch = 9,
                          .voter_port = 7001,
                          .commit = 6};
   const bytes encoded = encode_peer_report(sent);

@@ -68,11 +68,12 @@ bytes encode_peer_report(const peer_report& report) {
   for (std::size_t i = 0; i < missing; ++i) out.put_sized(report.missing[i].substr(0, missing_size_max));
   if (!report.voter_port) return bytes::copy(text);
   out.put(*report.voter_port);
-  for (const std::vector<node_id>* list : {&report.named_voters, &report.later_voters}) {
+  for (const std::vector<node_id>* list : {&report.named_voters, &report.newest_voters}) {
     const std::size_t count = std::min(list->size(), listed_voters_max);
     out.put_varint(count);
     for (std::size_t i = 0; i < count; ++i) out.put((*list)[i]);
   }
+  out.put_varint(report.voters_epoch);
   return bytes::copy(text);
 }
 
@@ -107,10 +108,11 @@ std::optional<peer_report> decode_peer_report(std::string_view text) {
   for (std::string& each : report.missing) each = as_text(in.take_sized(missing_size_max));
   if (in.left() != 0) {
     report.voter_port = in.take<std::uint16_t>();
-    for (std::vector<node_id>* list : {&report.named_voters, &report.later_voters}) {
+    for (std::vector<node_id>* list : {&report.named_voters, &report.newest_voters}) {
       list->resize(in.take_count(listed_voters_max, sizeof(node_id)));
       for (node_id& each : *list) each = in.take_node_id();
     }
+    report.voters_epoch = in.take_varint();
   }
   return in.failed() ? std::nullopt : std::optional{std::move(report)};
 }

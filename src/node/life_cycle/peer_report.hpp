@@ -43,8 +43,9 @@ struct peer_report {
 
   /// At a replica: the nodes without a replica that vote, or that it is about to make a voter.
   std::vector<node_id> named_voters{};
-  /// The voters of a view after `view_epoch` that the node's voter has accepted.
-  std::vector<node_id> later_voters{};
+  /// The voters of the newest view that the node knows, or has accepted as a voter.
+  std::vector<node_id> newest_voters{};
+  std::uint64_t voters_epoch = 0;  ///< of that view
 
   // --- the node ---
   std::size_t replicas_min = 1;

@@ -94,8 +94,9 @@ recovery_kind needed_step(const peer_reports& reports, const node_step& step, co
   // The votes may have moved on since this view. No node can read a later one if their new majority is lost.
   const auto has_answered = [&](const node_id& who) { return reports.contains(who); };
   for (const auto& [who, other] : reports) {
-    const std::vector<node_id>& later = other.later_voters;
-    if (!later.empty() && 2 * std::ranges::count_if(later, has_answered) <= std::ssize(later))
+    const std::vector<node_id>& later = other.newest_voters;
+    if (other.voters_epoch > chain.epoch && !later.empty() &&
+        2 * std::ranges::count_if(later, has_answered) <= std::ssize(later))
       return recovery_kind::force;
   }
   return parts.successor.stopped_nodes().empty() ? recovery_kind::none : recovery_kind::keep;
