@@ -27,7 +27,7 @@ std::vector<expected_failure> failures_of_chains() {
        {promise::failover, promise::copies},
        large_packets_lost,
        "No rule removes or repairs a host whose path loses only large packets.",
-       3349},
+       284},
       {"paused_machine_reads_stale",
        {promise::linearizability},
        clock_stopped,

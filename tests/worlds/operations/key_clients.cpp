@@ -69,6 +69,10 @@ void key_clients::tick() {
     case 2: read(at, shared); break;
     default: read(at, "once/" + std::to_string(earlier) + tag_); break;
   }
+  note_shortage();
+}
+
+void key_clients::note_shortage() {
   for (const host_record& each : site_.hosts) {
     if (each.is_in_cluster() && each.disk.is_short(false)) had_old_shortage_at_ = site_.now();
   }
@@ -193,6 +197,7 @@ bool key_clients::is_overruled_by_reverted_disk(const std::string& key) {
 
 /// A refusal without any short disk is left to the checks of progress: the chain may lack a newer report.
 void key_clients::on_full_disk() {
+  note_shortage();
   if (had_old_shortage_at_ + 30s > site_.now()) return site_.verdicts.excuse(exemption::full_disks);
   std::string short_disks;
   for (const host_record& each : site_.hosts) {

@@ -69,6 +69,7 @@ private:
   void on_read(const open_call& call, const call_answer& answer);
   void on_success(const open_call& call, const replication::version& seen, bool is_in_order);
   void on_stale(const open_call& call);
+  void note_shortage();
   void on_full_disk();
   [[nodiscard]] bool is_overruled_by_reverted_disk(const std::string& key);
 

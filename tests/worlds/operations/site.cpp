@@ -209,8 +209,9 @@ void site::check_copy(host_record& which) {
   const replication::replica_status here = which.at.process->modules().facts().replica;
   if (here.role != replication::role::learner || here.has_copy) return;
   which.copy = {here.self, here.view.replicas.back().id, here.objects_received};
-  if (before && before->learner == here.self && before->tail == which.copy->tail &&
-      before->objects > here.objects_received)
+  if (!before || before->learner != here.self || before->tail != which.copy->tail) return;
+  which.copy->has_grown = before->has_grown || before->objects < here.objects_received;
+  if (before->has_grown && before->objects > here.objects_received)
     verdicts.breach(promise::progress, "the copy at " + which.name() + " starts over, although the tail has stayed");
 }
 

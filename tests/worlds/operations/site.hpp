@@ -35,6 +35,7 @@ struct copy_progress {
   replication::replica_id learner;
   replication::replica_id tail;
   std::uint64_t objects = 0;
+  bool has_grown = false;  ///< with this tail; otherwise the objects may be those of a former one
 };
 
 /// The ground truth about one host.
