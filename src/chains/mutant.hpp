@@ -40,7 +40,6 @@ enum class chains_mutation : std::uint8_t {
   leaves_last_copy,      ///< a node leaves with the last copy of a chain, although another node could take it
   // The following ones belong to `./dev sim operations`.
   forgives_crash_loop,        ///< a node that returns again and again keeps its shards
-  settles_with_kept_copy,     ///< a drain counts as finished while its node has the only copy of a lost shard
   restarts_shard_uncompared,  ///< the last replica restarts its shard without asking the other nodes
 };
 

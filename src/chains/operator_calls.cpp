@@ -5,7 +5,6 @@
 
 #include "artillery/error.hpp"
 #include "base/assert.hpp"
-#include "chains/mutant.hpp"
 #include "chains/pending_changes.hpp"
 #include "chains/placement/planner.hpp"
 #include "chains/reports.hpp"
@@ -101,7 +100,7 @@ std::optional<call_result> operator_calls::check_settled(call_id call, open_call
   const table_rows& table = copy.rows();
   std::string pending = pending_changes(at.settings, table, hosts, at.now());
   const bool has_drain = std::ranges::any_of(table.nodes, [](const auto& each) { return each.second.is_draining; });
-  if (pending.empty() && has_drain && !mutant(chains_mutation::settles_with_kept_copy)) {
+  if (pending.empty() && has_drain) {
     const auto surveyed = survey(call, open, copy, hosts, at);
     if (!surveyed) return std::nullopt;
     pending = explain_kept_copies(table, hosts, surveyed->answers);

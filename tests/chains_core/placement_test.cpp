@@ -13,6 +13,7 @@
 #include "chains/placement/fitness_watch.hpp"
 #include "chains/placement/move_watch.hpp"
 #include "chains/placement/placement.hpp"
+#include "chains/reports.hpp"
 #include "chains/resize_checks.hpp"
 #include "worlds/chains/ideal_fleet.hpp"
 #include "worlds/chains/placement_rules.hpp"
@@ -305,6 +306,36 @@ TEST_CASE("of two simultaneous drains that leave too few nodes, only one is stor
   artillery::sim::ideal_table table = fleet.table();
   CHECK(table.write(std::get<artillery::chains::action::write_table>(out.actions.at(0)).what));
   CHECK_FALSE(table.write(std::get<artillery::chains::action::write_table>(out.actions.at(1)).what));
+}
+
+TEST_CASE("a drain is not finished while its node keeps a copy of a shard whose replicas are silent",
+          "[chains][placement]") {
+  namespace chains = artillery::chains;
+  ideal_fleet fleet{1, 3};
+  const std::vector<node_id> all = add_nodes(fleet, 4);
+  require_rest(fleet);
+  fleet.set_draining(all[0], true);
+  require_rest(fleet);
+  const chains::facts now{fleet.now()};
+  const auto pending_if = [&](const chains::node_report& of_drained) {
+    chains::output out;
+    chains::request_id next_request = 1;
+    chains::step at{fleet.settings(), now, out, next_request};
+    chains::operator_calls calls;
+    chains::table_copy copy;
+    calls.begin(1, {chains::operator_calls::kind::check_settled, artillery::time_point::max()});
+    calls.update(copy, fleet.hosts(), {}, at);
+    copy.flush(chains::table_copy::interest::bystander, at);
+    REQUIRE(copy.on_read(std::get<chains::action::read_table>(out.actions.at(0)).request, fleet.table().read({}),
+                         &fleet.rows(), at));
+    calls.update(copy, fleet.hosts(), {}, at);
+    calls.on_answers(1, {}, {{all[0], chains::encode_report(of_drained)}});
+    calls.update(copy, fleet.hosts(), {}, at);
+    return out.results.at(0).text;
+  };
+  CHECK(pending_if({}).empty());
+  CHECK_THAT(pending_if({{.chain = 0, .last = artillery::replication::version{2, 9}}}),
+             Contains("keeps its copy of shard 0"));
 }
 
 TEST_CASE("repairs go on while a third of the nodes is absent", "[chains][placement]") {

@@ -27,9 +27,7 @@ using field = detail::status_field;
 constexpr std::array<finding_kind, detail::finding_codes> kinds{{
     {other, warning, field::none, "Read the cause, and the manual of that release"},
     {not_running, critical, field::chain, "Wait for the start, or see the log of the node"},
-    {leaving, notice, field::leave,
-     "Wait, or start a node that can take its data. To end the wait, run `artillery leave --restart` if the node "
-     "returns with its directory, or else `artillery leave --force`, which may lose data"},
+    {leaving, notice, field::leave, "Wait, add a node, or run `artillery leave --restart` (`--force` may lose data)"},
     {no_chain, critical, field::chain,
      "Start the missing nodes. If the cluster needs no chain, set `needs_chain` to false (artillery agent --no-chain)"},
     {chain_conflict, critical, field::chain, "Choose the data to keep, and follow the steps in the cause"},

@@ -68,8 +68,7 @@ room operations_with_mutants() {
                node::forgets_silent_nodes, node::retry_forgets_offers, node::settles_before_shards},
       std::set{node::bare_voter_goes, node::ignores_nomination, node::skips_root_confirmation});
   add(artillery::chains::chains_mutation_names,
-      std::set{shards::leaves_last_copy, shards::forgives_crash_loop, shards::restarts_shard_uncompared},
-      std::set{shards::settles_with_kept_copy});
+      std::set{shards::leaves_last_copy, shards::forgives_crash_loop, shards::restarts_shard_uncompared});
   add(artillery::replication::mutation_names, std::set{chain::no_lease_check, chain::unknown_said_as_failed,
                                                        chain::view_change_ends_copy, chain::copies_ignore_room});
   add(artillery::membership::mutation_names,
