@@ -24,8 +24,7 @@ std::string explain_wait(const leave_findings& found, const node_step& step) {
 std::string how_to_end_wait(const node_settings& settings) {
   if (!settings.stores_objects) return ". `artillery leave --force` ends the wait, which may lose data";
   return ". If this node returns with its directory, `artillery leave --restart` ends the wait, and the cluster may "
-         "stop "
-         "until then. Otherwise `--force` does, which may lose data";
+         "stop until then. Otherwise `--force` does, which may lose data";
 }
 
 std::string explain_stay(const std::string& remark) {

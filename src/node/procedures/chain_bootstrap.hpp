@@ -99,7 +99,7 @@ public:
   void voted(std::uint64_t genesis, time_point now);
   /// The node's register asks the voters of some chain. It cannot take part in the founding of another one any more.
   void knows_voters() noexcept { knows_voters_ = true; }
-  /// This node votes on the chain with this genesis, or became a replica of it. It belongs to that chain for good.
+  /// This node votes on the chain with this genesis, or has got a copy of it. It belongs to that chain for good.
   void belong(std::uint64_t genesis, time_point now);
   /// This node has founded another chain, with this genesis, in place of the one that it belongs to.
   void replace(std::uint64_t genesis, time_point now);
