@@ -164,7 +164,9 @@ void diagnosis::report_waiting(const procedure_results& found, node_step& step) 
   const bool is_logged = conflict_ || !lost_majority_.empty();
   const std::string waits_for = is_logged || is_chainless(step.settings, step.lives) ? std::string{} : remark_;
   if (is_logged) has_logged_problem_ = true;
-  if (!is_logged && waits_for.empty() && std::exchange(has_logged_problem_, false))
+  // The voters of this node's view may be back, while a later view that it cannot learn has lost its own.
+  const bool is_stopped = step.is_chain_replica() && step.facts.replica.stopped;
+  if (!is_logged && waits_for.empty() && !is_stopped && std::exchange(has_logged_problem_, false))
     step.log(log_level::warning, "the chain can be used now");
   if (std::exchange(waits_for_, waits_for) != waits_for) logs_waits_at_ = step.now + wait_logged_after;
   if (waits_for.empty() || !logs_waits_at_ || !step.has_reached(*logs_waits_at_)) return;
