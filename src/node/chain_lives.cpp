@@ -215,6 +215,13 @@ bool lists_node(const std::vector<replication::member>& members, const node_id& 
   return std::any_of(members.begin(), members.end(), [&who](const auto& one) { return one.id.node == who; });
 }
 
+std::vector<node_id> node_ids(const std::vector<replication::member>& members) {
+  std::vector<node_id> all;
+  all.reserve(members.size());
+  for (const replication::member& each : members) all.push_back(each.id.node);
+  return all;
+}
+
 bool has_majority(const replication::view& chain, const chain_lives& lives) {
   const std::vector<replication::member>& all = needed_nodes(chain);
   const auto present = std::count_if(all.begin(), all.end(), [&](const auto& each) {

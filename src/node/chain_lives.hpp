@@ -134,6 +134,7 @@ struct lost_copies {
 /// Whether the only replica is also the only node that the chain needs.
 [[nodiscard]] bool has_one_node(const replication::view& chain) noexcept;
 [[nodiscard]] bool lists_node(const std::vector<replication::member>& members, const node_id& who) noexcept;
+[[nodiscard]] std::vector<node_id> node_ids(const std::vector<replication::member>& members);
 
 /// Returns whether a majority of the chain's voters are members with their votes. Of a chain without voters, the
 /// replicas count.

@@ -35,11 +35,8 @@ std::set<std::uint64_t> roots_of_rebuilt_table(const node_step& step, std::uint6
 
 /// Nodes that have stopped still count, and so do those whose answer is late.
 bool has_own_majority(const peer_reports& reports, const node_step& step) {
-  std::vector<node_id> voters = step.facts.votes.voters;
-  if (const replication::view& chain = step.newest_view(); !chain.voters.empty()) {
-    voters.clear();
-    for (const replication::member& each : chain.voters) voters.push_back(each.id.node);
-  }
+  const replication::view& chain = step.newest_view();
+  const std::vector<node_id> voters = chain.voters.empty() ? step.facts.votes.voters : node_ids(chain.voters);
   const auto takes_part = [&](const node_id& who) {
     const auto found = reports.find(who);
     if (found == reports.end())

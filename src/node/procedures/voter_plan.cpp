@@ -206,8 +206,7 @@ bool voter_plan::keeps_durability(const voters& next) const {
 }
 
 planned_voters voter_plan::describe(voters next, const std::string& reason) const {
-  std::vector<node_id> nodes;
-  for (const replication::member& each : next) nodes.push_back(each.id.node);
+  const std::vector<node_id> nodes = node_ids(next);
   return {std::move(next), "the votes go to " + step_.lives.names_of(nodes) + ", since " + reason};
 }
 

@@ -44,13 +44,6 @@ std::vector<std::string> missing_nodes(const node_step& step) {
   return all;
 }
 
-std::vector<node_id> nodes_of(const std::vector<replication::member>& members) {
-  std::vector<node_id> all;
-  all.reserve(members.size());
-  for (const replication::member& each : members) all.push_back(each.id.node);
-  return all;
-}
-
 std::vector<node_id> named_voters(const node_step& step) {
   const replication::view& chain = step.newest_view();
   std::vector<node_id> all;
@@ -77,7 +70,7 @@ peer_report own_report(const node_step& step) {
       .missing = missing_nodes(step),
       .pending = describe_pending(step),
       .named_voters = named_voters(step),
-      .newest_voters = votes.epoch > chain.epoch ? votes.voters : nodes_of(chain.voters),
+      .newest_voters = votes.epoch > chain.epoch ? votes.voters : node_ids(chain.voters),
       .voters_epoch = std::max(votes.epoch, chain.epoch),
       .replicas_min = step.settings.replicas_min,
       .can_host = step.settings.has_replica() && !here.disk_failed && !step.is_leaving && !step.lineage.is_stopped,
