@@ -7,6 +7,7 @@
 #include "catch.hpp"
 #include "node/life_cycle/copy_policy.hpp"
 #include "node/life_cycle/leave_rule.hpp"
+#include "node/life_cycle/restart_rule.hpp"
 #include "node/life_cycle/witnesses.hpp"
 
 namespace artillery::detail::life_cycle_tests {
@@ -184,6 +185,16 @@ TEST_CASE("only a committed record of the same history proves that a copy was re
   CHECK_FALSE(has_more_committed({.known = {7}, .last = {5, 95}, .commit = 90}, own));
   CHECK_FALSE(has_more_committed({.known = {7}, .last = {3, 95}, .commit = 95}, own));
   CHECK_FALSE(has_more_committed({.known = {8}, .last = {4, 95}, .commit = 95}, own));
+}
+
+TEST_CASE("any node with more committed records objects to a restart, unless it serves", "[node][life]") {
+  const bool is_listed = GENERATE(false, true);
+  reported_chain all{is_listed ? "ab" : "a", "abc", "abc"};
+  all.of('a') = {.known = {7}, .last = {5, 50}};
+  all.of('b') = {.known = {7}, .last = {8, 58}, .commit = 58};
+  CHECK(judge_restart(id('a'), all.chain, {all.reports}).witness == id('b'));
+  all.of('b').epoch = 8;
+  CHECK(judge_restart(id('a'), all.chain, {all.reports}).witness.has_value() == !is_listed);
 }
 
 TEST_CASE("the best copy has a complete log, and then the latest committed record", "[node][life]") {

@@ -23,8 +23,8 @@ bool must_be_heard(const node_id& id, const host_list::host& one, const table_ro
 }
 
 /// The records of all copies of a shard are of one history.
-detail::peer_report report_of_copy(const replication::version& last, std::uint64_t commit) {
-  return {.known = {.genesis = 1}, .last = last, .commit = commit};
+detail::peer_report report_of_copy(std::uint64_t serves_in, const replication::version& last, std::uint64_t commit) {
+  return {.known = {.genesis = 1}, .epoch = serves_in, .last = last, .commit = commit};
 }
 
 /// A host that still reads its copy counts as silent.
@@ -34,7 +34,7 @@ detail::survey_result survey_of_copies(std::size_t chain, const std::vector<node
   for (const node_id& each : asked) {
     const replica_report other = report_from(each, chain, answers);
     if (!answers.contains(each) || other.is_reading) peers.silent.push_back(each);
-    if (other.last) peers.answered[each] = report_of_copy(*other.last, other.commit);
+    if (other.last) peers.answered[each] = report_of_copy(other.epoch, *other.last, other.commit);
   }
   return peers;
 }
@@ -89,7 +89,7 @@ node_id restart_comparison::judge(std::size_t chain, const std::vector<node_id>&
       !replication::is_epoch_of_restored(here.stored_epoch) && !mutant(chains_mutation::restarts_shard_uncompared);
   detail::survey_result peers = compares ? survey_of_copies(chain, asked, answers_) : detail::survey_result{};
   const detail::peer_report& own = peers.answered[at.settings.id] =
-      report_of_copy({here.last_epoch, here.last}, here.commit);
+      report_of_copy(0, {here.last_epoch, here.last}, here.commit);
   const auto [witness, unheard] = detail::judge_restart(at.settings.id, here.view, peers);
   if (!unheard.empty()) return unheard.back();
   if (witness) {
