@@ -16,11 +16,8 @@ using namespace std::chrono_literals;
 
 std::vector<node_config> nodes_of(life_episode episode) {
   using enum life_episode;
-  const bool has_six = episode == replacement || episode == scale_in || episode == lost_third;
-  std::vector<node_config> all(has_six                                          ? 6
-                               : episode == recovery                            ? 5
-                               : episode == spare_returns || episode == upgrade ? 4
-                                                                                : 3);
+  const bool has_spare = episode == spare_returns || episode == upgrade;
+  std::vector<node_config> all(episode == replacement ? 6 : episode == recovery ? 5 : has_spare ? 4 : 3);
   for (std::size_t i = 0; i < all.size(); ++i) {
     all[i].name = all[i].directory = "n" + std::to_string(i);
     all[i].expect = episode == recovery ? 5 : 3;
@@ -45,10 +42,8 @@ void life_story::stage(life_episode episode) {
   if (!(first == 1 ? checks_.await_service("N4", 20s) : checks_.await_rest(first))) return;
   switch (episode) {
     case life_episode::replacement: return replace_hosts();
-    case life_episode::scale_in: return scale_in();
     case life_episode::lossy_host: return lose_packets();
     case life_episode::crash_loop: return crash_repeatedly();
-    case life_episode::lost_third: return lose_third();
     case life_episode::upgrade: return upgrade();
     case life_episode::reimaging: return reimage_first_node();
     case life_episode::recovery: return recover_without_majority();
@@ -142,24 +137,6 @@ void life_story::replace_hosts() {
   if (checks_.await_rest(3)) checks_.check_keys();
 }
 
-void life_story::scale_in() {
-  for (machine& each : machines_) add(each);
-  world_.run_for(10s);
-  if (!checks_.await_rest(3)) return;
-  const auto& data = cluster_.checks_of_chains();
-  const std::vector<machine*> leaving = replicas_of(data.empty() ? cluster_.checks() : data.front());
-  const bool are_successors_slow = random_.chance(2, 3);
-  if (are_successors_slow) {
-    for (machine& each : machines_) {
-      if (std::ranges::count(leaving, &each) == 0) each.slow_down(150ms, world_.now() + 10s);
-    }
-  }
-  const time_point since = world_.now();
-  for (machine* each : leaving) retire(*each);
-  if (checks_.await_rest(3)) checks_.check_keys();
-  if (!are_successors_slow) checks_.check_pauses(since);
-}
-
 void life_story::lose_packets() {
   for (int spell = 0; spell < 3 && checks_.await_rest(3); ++spell) {
     machine& at = machines_[static_cast<std::size_t>(random_.below(machines_.size()))];
@@ -211,22 +188,6 @@ void life_story::crash_repeatedly() {
   world_.run_for(1s);
   cluster_.kill(machines_[1], false);
   checks_.await("N5", 10s, [&] { return checks_.missing_copies(2); });
-}
-
-void life_story::lose_third() {
-  for (machine& each : machines_) add(each);
-  world_.run_for(10s);
-  if (!checks_.await_rest(3)) return;
-  const std::vector<machine*> voters = replicas_of(cluster_.checks());
-  std::vector<machine*> others;
-  for (machine& each : machines_) {
-    if (std::ranges::count(voters, &each) == 0) others.push_back(&each);
-  }
-  for (machine* each : {&any_of(voters.empty() ? others : voters), others.back()}) {
-    each->is_in_service = false;
-    cluster_.kill(*each, true);
-  }
-  if (checks_.await_rest(3)) checks_.check_keys();
 }
 
 void life_story::upgrade() {

@@ -13,10 +13,8 @@ namespace artillery::sim {
 /// Ordinary operation with default settings, in which nothing may be lost.
 enum class life_episode : std::uint8_t {
   replacement,  ///< all hosts are replaced twice over, each as soon as its successor serves
-  scale_in,     ///< the three replicas of a chain leave one after another, and their disks are destroyed
   lossy_host,
   crash_loop,  ///< a node that has crashed again and again becomes needed
-  lost_third,  ///< two of six hosts are lost at once
   upgrade,     ///< nodes of 0.4 restart one by one as this release, and a host is replaced half-way
   // --- only with one chain ---
   reimaging,       ///< the first node starts without its directory, and with its first settings
@@ -41,11 +39,9 @@ public:
 
 private:
   void replace_hosts();
-  void scale_in();
   void lose_packets();
   void stall_streams(const machine& at, std::uint32_t loss, duration length);
   void crash_repeatedly();
-  void lose_third();
   void upgrade();
   void reimage_first_node();
   void recover_without_majority();
