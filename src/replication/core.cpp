@@ -925,7 +925,9 @@ void core::poll_repair(const replica_step& step) {
   if (is_asked) upkeep_.note_change();  // the next step may depend on the time alone
   joins_.expire(step.now, config_);
   if (step.now < authority_.propose_at()) return;
-  if (auto next = reconfiguration_.asked_step(joins_, place_)) return propose(std::move(*next), step);
+  if (auto next = reconfiguration_.asked_step(joins_, place_);
+      next && (is_replica(*next, place_.self()) || !failure_detector::is_last_intact(examined)))
+    return propose(std::move(*next), step);
   if (auto next = place_.step_after_move()) return propose(std::move(*next), step);
   auto next = reconfiguration_.repair_step(detector_.health().failed_members(links_, joins_, step), joins_, feeds_,
                                            links_, settings_, step);
@@ -942,6 +944,14 @@ void core::poll_repair(const replica_step& step) {
     if (!ends_first_epoch && !is_outdated) return;
     if (auto other = in_use(place_.view(), settings_.next_storage(place_))) propose(std::move(*other), step);
     return;
+  }
+  switch (detector_.judge_drop(*next, joins_, examined)) {
+    case drop_verdict::drop: break;
+    case drop_verdict::wait: return;
+    case drop_verdict::give_way:
+      if (auto other = without(place_.view(), {&place_.self(), 1}, place_.tail_opened()))
+        propose(std::move(*other), step);
+      return;
   }
   // Both take time, so they run side by side.
   const bool is_witnessed = detector_.health().is_witnessed(*next, joins_, step);
@@ -1122,7 +1132,7 @@ void core::greet(const connection& from, const bytes& frame, const replica_step&
                  .last = log().last(),
                  .commit = ledger_.commit(),
                  .branches = persistence_.branches_for(*peer, place_),
-                 .space = learns ? space_policy::demand(persistence_, ledger_, step) : std::nullopt});
+                 .space = learns ? space_policy::demand(*peer, persistence_, ledger_, step) : std::nullopt});
   step.send_encoded(from.number);
   // The two ends of a link for queries to the tail may not be neighbours, so there is nothing to compare.
   if (peer->role != link_role::reader) settings_.send_to(from.number, peer->speaks, feeds_, step);
@@ -1147,7 +1157,7 @@ std::optional<reply_status> core::objection_to(const hello& peer, const replica_
   authority_.on_later_epoch(peer.epoch, step);
   if (peer.role == link_role::restarted) {
     const bool is_known = is_replica(place_.view(), peer.from) || is_learner(place_.view(), peer.from);
-    if (is_known && place_.is_replica() && place_.follows_views()) detector_.health().note_failed(peer.from.node);
+    if (is_known && place_.is_replica() && place_.follows_views()) detector_.health().note_restarted(peer.from.node);
     return reply_status::not_serving;
   }
   if (tail_.note_former_name(peer, step)) open(step);
@@ -1213,7 +1223,7 @@ void core::refuse(const connection& from, reply_status status, const hello& peer
                  .last = tells_log ? log().last() : version{},
                  .commit = tells_log ? ledger_.known_committed().seq : 0,
                  .branches = std::move(branches),
-                 .space = tells_log ? space_policy::demand(persistence_, ledger_, step) : std::nullopt});
+                 .space = tells_log ? space_policy::demand(peer, persistence_, ledger_, step) : std::nullopt});
   step.send_encoded(from.number);
   drop(from, step);
 }

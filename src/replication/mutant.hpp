@@ -123,6 +123,7 @@ enum class mutation : std::uint8_t {
   replaced_replica_stays,       ///< S5: a replica that has recovered stays beside its replacement
   keeps_damaged_store,          ///< S5: a damaged replica returns without a checkpoint
   copies_damaged_store,         ///< S5: a damaged tail begins a checkpoint, which erases the learner's copy
+  damaged_drops_intact,         ///< S5: a damaged replica drops the last intact ones when they fail
   readmits_full_disk,           ///< a replica that was evicted for its full disk returns when the tail is tight
   last_copy_gives_way,          ///< the last replica ends when another process with its node id appears
   one_condition_suffices,       ///< a transaction succeeds if its first condition holds
@@ -170,6 +171,7 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::replaced_replica_stays:
     case mutation::keeps_damaged_store:
     case mutation::copies_damaged_store:
+    case mutation::damaged_drops_intact:
     case mutation::readmits_full_disk:
     case mutation::believes_own_links:
     case mutation::counts_any_disk:

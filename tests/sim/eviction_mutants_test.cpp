@@ -95,6 +95,30 @@ TEST_CASE("a damaged replica stays if no intact one answers", "[mutants]") {
   CHECK((chain.newest().replicas.front() == head) == (mistake == mutation::none));
 }
 
+TEST_CASE("a damaged replica does not drop the last intact ones", "[mutants]") {
+  const mutation mistake = GENERATE(mutation::none, mutation::damaged_drops_intact);
+  const std::size_t length = GENERATE(2U, 3U);
+  const std::size_t victim = GENERATE(0U, 1U, 2U) % length;
+  const bool others_crash = GENERATE(false, true);
+  const planting planted{mistake};
+  chain_on_disks chain{length};
+  chain.write_and_rest({"1"});
+  const auto for_others = [&](const auto& act) {
+    for (std::size_t i = 0; i < length; ++i) {
+      if (i != victim) act(i);
+    }
+  };
+  for_others([&](std::size_t i) { others_crash ? chain.crash(i) : chain.world.pause(chain.host(i)); });
+  chain.report_damage(victim);
+  chain.world.run_for(10s);
+  REQUIRE(chain.order().size() == (mistake == mutation::none ? length : 1));
+  for_others([&](std::size_t i) { others_crash ? chain.restart(i) : chain.world.resume(chain.host(i)); });
+  chain.world.run_for(10s);
+  CHECK(chain.order().size() == length);
+  CHECK(chain.replica(victim).core().status().store_remark.empty());
+  CHECK(chain.read("k", victim) == "1");
+}
+
 TEST_CASE("a damaged tail makes no learner erase its copy", "[mutants]") {
   const mutation mistake = GENERATE(mutation::none, mutation::copies_damaged_store);
   const planting planted{mistake};
@@ -117,6 +141,21 @@ TEST_CASE("a spare replaces the full replica of a chain of two", "[mutants]") {
   CHECK_FALSE(chain.world.run_until([&] { return chain.order().size() < 2; }, 3s));
   CHECK(chain.add(60) == (mistake == mutation::none));
   CHECK(chain.order().size() == 2);
+}
+
+TEST_CASE("a spare that would be full stays out of a chain that is nearly full", "[mutants]") {
+  const mutation mistake = GENERATE(mutation::none, mutation::copies_ignore_room);
+  const planting planted{mistake};
+  int stopped_chains = 0;
+  for (std::uint64_t size = 80; size <= 100; size += 2) {
+    filling_chain chain{3, {100, 100, 100, size}};
+    REQUIRE(chain.add(41));
+    chain.crash(0);
+    chain.world.run_for(5s);
+    if (size == 100) CHECK(chain.order().size() == 3);
+    if (!chain.add(1)) ++stopped_chains;
+  }
+  CHECK((stopped_chains == 0) == (mistake == mutation::none));
 }
 
 TEST_CASE("a replica that recovers while its replacement joins leaves all the same", "[mutants]") {

@@ -170,14 +170,21 @@ bool disk_space::suits_new_copy(std::uint64_t data) const noexcept {
 }
 
 bool disk_space::suits(std::uint64_t data, std::uint64_t besides) const noexcept {
-  if (usage_.is_blocked) return false;
+  const std::uint64_t for_growth = usage_.engine.objects == 0 ? data / 8 : 0;
+  return !usage_.is_blocked && headroom_for(data) >= margin() + besides + for_growth;
+}
+
+bool disk_space::takes_writes_with(std::uint64_t data) const noexcept {
+  return !is_full_ && headroom_for(std::max(data, data_bytes_max())) != 0;
+}
+
+/// Returns the headroom if the replica held this much data.
+std::uint64_t disk_space::headroom_for(std::uint64_t data) const noexcept {
   const engine_usage& own = usage_.engine;
-  const std::uint64_t needed = margin() + besides;
-  if (own.objects == 0) return headroom_with(data, own.live()) >= needed + data / 8;
+  if (own.objects == 0) return headroom_with(data, own.live());
   // An engine may compress. So only a copy shows the size of more objects than it has.
   constexpr std::uint64_t steps = 1024;
-  const std::uint64_t in_engine = own.live() * (std::min(data, own.objects) * steps / own.objects) / steps;
-  return headroom_with(data_bytes(), in_engine) >= needed;
+  return headroom_with(data_bytes(), own.live() * (std::min(data, own.objects) * steps / own.objects) / steps);
 }
 
 bool disk_space::bears(std::uint64_t data) const noexcept {

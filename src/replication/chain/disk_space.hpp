@@ -70,6 +70,8 @@ public:
   [[nodiscard]] bool suits(std::uint64_t data, std::uint64_t besides = 0) const noexcept;
   /// The same after the earlier learners on it have all of their data, and without garbage that is only assumed.
   [[nodiscard]] bool suits_new_copy(std::uint64_t data) const noexcept;
+  /// Whether it could hold this much data without being full.
+  [[nodiscard]] bool takes_writes_with(std::uint64_t data) const noexcept;
   /// Whether it could hold this much data at all.
   [[nodiscard]] bool bears(std::uint64_t data) const noexcept;
 
@@ -102,6 +104,7 @@ private:
   [[nodiscard]] std::uint64_t counted() const noexcept { return held_.committed.value_or(usage_.copy); }
   /// `data_bytes`, or the whole log if the store cannot tell its size.
   [[nodiscard]] std::uint64_t data_bytes_max() const noexcept { return held_.committed ? data_bytes() : usage_.log; }
+  [[nodiscard]] std::uint64_t headroom_for(std::uint64_t data) const noexcept;
   [[nodiscard]] std::uint64_t garbage() const noexcept;
   [[nodiscard]] std::uint64_t still_to_copy() const noexcept;
   [[nodiscard]] std::uint64_t headroom(const other_claims& others) const noexcept;

@@ -73,17 +73,20 @@ std::size_t space_policy::roomy_replicas(const space_report& all, const placemen
   return replicas - std::min<std::size_t>(replicas, all.tight);
 }
 
-std::optional<space_demand> space_policy::demand(const persistence& own, const ledger& data, const replica_step& step) {
+std::optional<space_demand> space_policy::demand(const hello& of, const persistence& own, const ledger& data,
+                                                 const replica_step& step) {
   if (!(own.disk().on_disk() ? own.space().is_measured() : step.place.waits_for_disks())) return std::nullopt;
   const std::uint64_t in_engine = own.space().usage().engine.objects;
   const auto counted = in_engine != 0 ? in_engine : persistence::count(data, step).committed;
+  const bool is_only_tight = !own.space().is_full() && of.speaks >= stream_version_with_tight_disks;
+  const disk_level if_short = is_only_tight ? disk_level::tight : disk_level::full;
   return space_demand{counted ? std::max({*counted, own.space().data_bytes(), std::uint64_t{1}}) : 0,
-                      own.space().is_tight()};
+                      own.space().is_tight() ? if_short : disk_level::ample};
 }
 
 void space_policy::note_demand(const welcome& of_tail) noexcept {
   demand_ = of_tail.space.value_or(space_demand{});
-  if (of_tail.space && !demand_.is_tight && !mutant(mutation::readmits_full_disk)) was_spared_ = true;
+  if (of_tail.space && demand_.level == disk_level::ample && !mutant(mutation::readmits_full_disk)) was_spared_ = true;
 }
 
 /// A node that is short of space joins only if the chain would keep it. Otherwise it would be dropped again and again.
@@ -96,8 +99,12 @@ bool space_policy::may_join(const persistence& own, const placement& place,
   if (was_spared_ && own.space().is_full() &&
       can_spare(eviction_reason::disk_full, place.view().replicas.size(), config))
     return false;
-  const bool is_needed = demand_.is_tight || place.view().replicas.size() < config.replicas_min;
-  return is_needed && own.space().bears(data_to_hold(own));
+  if (!own.space().bears(data_to_hold(own))) return false;
+  // The chain takes no writes anyway.
+  if (demand_.level == disk_level::full || place.view().replicas.size() < config.replicas_min) return true;
+  // A new copy must not stop the writes for which the others still have room.
+  return demand_.level == disk_level::tight &&
+         (had_copy(own) || own.space().takes_writes_with(data_to_hold(own)) || mutant(mutation::copies_ignore_room));
 }
 
 std::uint64_t space_policy::expected_data(const persistence& own, const replica_step& step) const noexcept {
@@ -128,7 +135,7 @@ bool space_policy::abandons_copy(std::size_t size, const persistence& own) noexc
 }
 
 void space_policy::hash(detail::state_hash& into, time_point now) const {
-  into.add(measures_at_, now).add(was_spared_).add(demand_.data_bytes).add(demand_.is_tight).add(has_overflowed_);
+  into.add(measures_at_, now).add(was_spared_).add(demand_.data_bytes).add(demand_.level).add(has_overflowed_);
   into.add(had_copy_.has_value()).add(had_copy_.value_or(false));
 }
 

@@ -17,7 +17,7 @@ namespace artillery::replication {
 ///
 /// The head keeps the uncommitted writes within a quarter of the least room, and answers `busy` above that. A node
 /// joins if it would have one margin and an eighth of the data as room. If the tail is tight itself, or the chain is
-/// below `replicas_min`, it is enough that the data fits, unless that is a new copy on a shared disk.
+/// below `replicas_min`, it is enough that the data fits. But a new copy must stop no writes, of this chain or another.
 class space_policy {
 public:
   void begin_epoch(const placement& place) noexcept;
@@ -40,7 +40,7 @@ public:
 
   // --- joining ---
   /// Returns what the tail adds to its welcome.
-  [[nodiscard]] static std::optional<space_demand> demand(const persistence& own, const ledger& data,
+  [[nodiscard]] static std::optional<space_demand> demand(const hello& of, const persistence& own, const ledger& data,
                                                           const replica_step& step);
   void note_demand(const welcome& of_tail) noexcept;
   [[nodiscard]] bool may_join(const persistence& own, const placement& place,

@@ -100,6 +100,29 @@ std::optional<suspect> failure_detector::next_eviction(const detector_step& step
   return std::nullopt;
 }
 
+drop_verdict failure_detector::judge_drop(const view& next, const join_requests& joins,
+                                          const detector_step& step) const {
+  // Without disks, a failed replica does not return with its copy.
+  const bool copies_return = step.place.view().storage == storage_mode::disk;
+  if (!step.data.is_damaged() || !copies_return || mutant(mutation::damaged_drops_intact)) return drop_verdict::drop;
+  drop_verdict verdict = drop_verdict::drop;
+  std::uint64_t damaged = step.settings.marks(step.place).damaged;
+  for (const member& each : step.place.view().replicas) {
+    const bool is_marked = (damaged & 1U) != 0;
+    damaged >>= 1U;
+    // A node that asks to join has given up its copy.
+    if (is_marked || joins.find(each.id.node) != nullptr) continue;
+    if (is_replica(next, each.id)) return drop_verdict::drop;
+    if (verdict != drop_verdict::give_way)
+      verdict = health_.has_restarted(each.id.node) ? drop_verdict::give_way : drop_verdict::wait;
+  }
+  return verdict;
+}
+
+bool failure_detector::is_last_intact(const detector_step& step) noexcept {
+  return !step.data.is_damaged() && undamaged_others(step.place.self(), step) == 0;
+}
+
 bool failure_detector::is_calm(const persistence& durable, const link_table& links, const replica_step& step) const {
   // No input reports a change in the backlog of an engine.
   if (durable.disk().has_engine() || defective_since_ || replaced_until_ || full_since_) return false;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 
 #include "base/state_hash.hpp"
@@ -18,6 +19,13 @@ namespace artillery::replication {
 struct detector_step : probe_step {
   const settings_exchange& settings;
   const log_attachment& attached;
+};
+
+/// What a replica does about other replicas that have failed.
+enum class drop_verdict : std::uint8_t {
+  drop,
+  wait,     ///< only damaged replicas would remain, and these can give no copy
+  give_way  ///< likewise, but an intact one has restarted: this replica leaves, so that the other restarts the chain
 };
 
 /// Owns the evidence against the replicas, including this one, and decides which one to evict. See "Eviction" in
@@ -42,6 +50,10 @@ public:
   [[nodiscard]] defect_marks examine_self(const detector_step& step);
   /// Returns a suspect that the chain can spare.
   [[nodiscard]] std::optional<suspect> next_eviction(const detector_step& step);
+  /// Judges a view without the failed members.
+  [[nodiscard]] drop_verdict judge_drop(const view& next, const join_requests& joins, const detector_step& step) const;
+  /// Whether all other replicas are damaged, and this one is not. It then stays, even if it is asked to leave.
+  [[nodiscard]] static bool is_last_intact(const detector_step& step) noexcept;
   /// Whether there is no evidence that could lead to an eviction as time passes.
   [[nodiscard]] bool is_calm(const persistence& durable, const link_table& links, const replica_step& step) const;
   /// Reports why a suspect is evicted, unless the suspect reports that itself.

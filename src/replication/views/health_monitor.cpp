@@ -20,6 +20,15 @@ void health_monitor::note_failed(const node_id& who) {
   if (evidence_.reported_failed.size() < view_replicas_max) evidence_.reported_failed.push_back(who);
 }
 
+void health_monitor::note_restarted(const node_id& who) {
+  note_failed(who);
+  if (!has_restarted(who)) evidence_.restarted.push_back(who);
+}
+
+bool health_monitor::has_restarted(const node_id& who) const {
+  return std::ranges::count(evidence_.restarted, who) != 0;
+}
+
 void health_monitor::note_answer_of(const node_id& who, time_point now) {
   std::erase_if(answers_, [&](const node_since& earlier) { return earlier.who == who; });
   if (answers_.size() == view_replicas_max) answers_.erase(answers_.begin());
@@ -195,7 +204,7 @@ void health_monitor::on_lapsed(bool is_successor, const lease& own, const durabi
 void health_monitor::hash(detail::state_hash& into, time_point now) const {
   into.add(send_lapse_at_, now).add(evidence_.reported_failed.size());
   for (const node_id& each : evidence_.reported_failed) into.add(each);
-  for (const auto* list : {&evidence_.released, &evidence_.accused, &evidence_.confirmed}) {
+  for (const auto* list : {&evidence_.restarted, &evidence_.released, &evidence_.accused, &evidence_.confirmed}) {
     into.add(list->size());
     for (const node_id& each : *list) into.add(each);
   }

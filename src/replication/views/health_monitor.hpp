@@ -23,6 +23,8 @@ public:
   // --- evidence ---
 
   void note_failed(const node_id& who);
+  /// A process of this node has restarted from its disk, and asks to be dropped.
+  void note_restarted(const node_id& who);
   void note_answer_of(const node_id& who, time_point now);
   /// An answer to a probe proves that the link works in both directions.
   void note_pong(const connection& from, const link_table& links, const replica_step& step);
@@ -46,6 +48,7 @@ public:
                                                        const replica_step& step) const;
   /// Whether a replica other than the accused has answered after this time.
   [[nodiscard]] bool has_witness(const node_id& accused, time_point after, const placement& place) const;
+  [[nodiscard]] bool has_restarted(const node_id& who) const;
   [[nodiscard]] bool has_answered(const node_id& who, time_point after) const;
   /// A node whose own links fail sees all others fail. So a replica that would drop others because of its links needs
   /// an answer from one of the rest. If it gets none, it waits, so that replicas that reach one another can continue
@@ -83,6 +86,7 @@ private:
   /// Ends with the epoch.
   struct evidence {
     std::vector<node_id> reported_failed;
+    std::vector<node_id> restarted;
     std::vector<node_since> missed;            // neighbours that others report as failed, until they answer or time out
     std::optional<time_point> suspects_since;  // it would drop others with no evidence but its own links
     std::optional<time_point> seeks_live_peer_since;  // it looks for live replicas, to yield its node id

@@ -181,7 +181,7 @@ void encode(frame& out, std::uint32_t cluster, const welcome& message) {
   header.put(message.last.epoch).put(message.last.seq).put(message.commit);
   if (message.branches) put_branches(header, *message.branches);
   if (message.branches && message.space)
-    header.put_varint(message.space->data_bytes).put(static_cast<std::uint8_t>(message.space->is_tight));
+    header.put_varint(message.space->data_bytes).put(static_cast<std::uint8_t>(message.space->level));
 }
 
 std::optional<welcome> decode_welcome(bytes_view in, std::uint32_t cluster, std::error_code& error) {
@@ -199,9 +199,9 @@ std::optional<welcome> decode_welcome(bytes_view in, std::uint32_t cluster, std:
   if (!body.complete() && result.speaks >= stream_version_with_branches) result.branches = take_branches(body);
   if (!body.complete() && result.branches) {
     const std::uint64_t data_bytes = body.take_varint();
-    const auto is_tight = body.take<std::uint8_t>();
-    if (is_tight > 1) body.fail();
-    result.space = space_demand{data_bytes, is_tight == 1};
+    const auto level = static_cast<disk_level>(body.take<std::uint8_t>());
+    if (level > disk_level::tight) body.fail();
+    result.space = space_demand{data_bytes, level};
   }
   if (body.complete()) return result;
   error = errc::malformed;

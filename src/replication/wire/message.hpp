@@ -59,7 +59,7 @@ inline constexpr std::uint8_t flag_notice_suffices = 2;
 
 /// The newest version of these frames. Version 1 has no frames of kind `settings`. A peer that speaks only version 1
 /// ends the stream when it receives one.
-inline constexpr std::uint8_t stream_version = 6;
+inline constexpr std::uint8_t stream_version = 7;
 /// The oldest version with frames of kind `settings`.
 inline constexpr std::uint8_t stream_version_with_settings = 2;
 /// The oldest version in which replicas pass writes on towards the head, and may answer them with `unsettled`.
@@ -88,6 +88,8 @@ inline constexpr std::uint8_t stream_version_with_calls = 6;
 inline constexpr std::uint8_t stream_version_with_tail_answers = 6;
 /// The oldest version with series of puts.
 inline constexpr std::uint8_t stream_version_with_series = 6;
+/// The oldest version in which a welcome tells a tight disk from a full one.
+inline constexpr std::uint8_t stream_version_with_tight_disks = 7;
 
 /// The outcome that a reply reports. These codes are part of the wire format and are never renumbered.
 enum class reply_status : std::uint8_t {

@@ -27,10 +27,17 @@ struct space_report {
   friend bool operator==(const space_report&, const space_report&) noexcept = default;
 };
 
+/// The values are those on the wire.
+enum class disk_level : std::uint8_t {
+  ample,
+  full,  ///< up to release 0.5, it may also be tight
+  tight  ///< nearly full
+};
+
 /// What the tail sends to a node that may join, so that the node can judge its own disk.
 struct space_demand {
-  std::uint64_t data_bytes = 0;  ///< size of a copy of the chain's data; 0: not known
-  bool is_tight = false;         ///< the tail's own disk is full or nearly full
+  std::uint64_t data_bytes = 0;          ///< size of a copy of the chain's data; 0: not known
+  disk_level level = disk_level::ample;  ///< of the tail's own disk
 
   friend bool operator==(const space_demand&, const space_demand&) noexcept = default;
 };

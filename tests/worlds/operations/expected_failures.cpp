@@ -13,11 +13,6 @@ using enum circumstance;
 
 std::vector<expected_failure> failures_of_chains() {
   return {
-      {"damaged_replica_drops_intact_ones",
-       {promise::recovery, promise::copies},
-       last_copy_damaged,
-       "A replica drops silent peers even if its own store is damaged. It can then give none of them a copy.",
-       11224},
       {"overload_collapses",
        {promise::overload},
        outcomes_unknown,

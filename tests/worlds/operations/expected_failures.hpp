@@ -13,7 +13,6 @@ namespace artillery::sim::operations {
 enum class circumstance : std::uint8_t {
   queries_exhausted,  ///< a node had reached a limit on queries
   streams_exhausted,  ///< a node had reached the limit on accepted streams
-  last_copy_damaged,  ///< the only replica of a chain is one whose store was damaged
   large_packets_lost,
   clock_stopped,
   outcomes_unknown,  ///< most failed writes ended with `outcome_unknown`

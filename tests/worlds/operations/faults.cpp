@@ -117,13 +117,19 @@ void faults::strike(active_fault& fault, host_record& victim, detail::random& ra
   }
 }
 
-/// Only beside two other replicas, since a damaged last copy needs a backup.
+/// Only beside an intact replica, since a damaged last copy needs a backup.
 void faults::damage_store(machine& at, chain_choice chain) {
   if (at.process == nullptr) return;
-  at.process->with_replica(chain, [this, id = at.directory.id, chain](replication::core& replica, const auto& step) {
-    if (replica.in_force().replicas.size() <= 2) return;
+  at.process->with_replica(chain, [this, &at, chain](replication::core& replica, const auto& step) {
+    std::vector<replication::member> intact = site_.chosen_view(chain).replicas;
+    if (intact.size() <= 2) return;
+    for (const host_record& each : site_.hosts) {
+      if (&each.at == &at || has_store_defect(each.at, chain))
+        std::erase_if(intact, [&each](const auto& one) { return one.id.node == each.at.directory.id; });
+    }
+    if (intact.empty()) return;
     replica.store_damaged(step);
-    site_.damaged_stores.emplace_back(id, chain);
+    site_.damaged_stores.push_back({&at, chain, std::move(intact)});
   });
 }
 

@@ -103,6 +103,8 @@ void progress_checks::on_no_progress(const flaw& found) {
   } else if (loss) {
     results.excuse(exemption::permanent_loss);
     recover_cluster(site_, clients_, faults_);
+  } else if (site_.has_lost_last_intact_store()) {
+    results.excuse(exemption::damaged_stores);
   } else if (clients_.log && clients_.log->has_lost_last_machine()) {
     results.excuse(exemption::incomplete_log);
   } else {
@@ -113,10 +115,6 @@ void progress_checks::on_no_progress(const flaw& found) {
 
 circumstances progress_checks::observe() const {
   circumstances observed;
-  for (const auto& [node, chain] : site_.damaged_stores) {
-    const std::vector<replication::member> replicas = site_.chosen_view(chain).replicas;
-    if (replicas.size() == 1 && detail::lists_node(replicas, node)) observed.insert(circumstance::last_copy_damaged);
-  }
   if (lasting_ == step_kind::narrow_path) observed.insert(circumstance::large_packets_lost);
   if (std::ranges::any_of(site_.hosts, [](const host_record& each) { return each.at.ailments.groups_failed != 0; }))
     observed.insert(circumstance::group_failed);

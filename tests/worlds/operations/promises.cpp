@@ -71,6 +71,7 @@ quotation source_of(exemption which) noexcept {
       case exemption::paused_machine:
         return "can cause stale strong reads and overlapping lock holders. Use fencing tokens and `--no-leases`.";
       case exemption::full_disks: return "Writes fail immediately unless they only delete, and new locks may fail.";
+      case exemption::damaged_stores: return "If the last intact copy is damaged or lost, restore a backup.";
       case exemption::incomplete_log: return "or has not caught up with it, is not a copy of the entries.";
     }
     return {};

@@ -42,6 +42,7 @@ enum class exemption : std::uint8_t {
   rolled_back,
   paused_machine,
   full_disks,
+  damaged_stores,
   incomplete_log
 };
 inline constexpr std::size_t exemptions = static_cast<std::size_t>(exemption::incomplete_log) + 1;

@@ -282,6 +282,17 @@ std::optional<destruction> site::permanent_loss() {
   return std::nullopt;
 }
 
+bool has_store_defect(const machine& at, chain_choice chain) {
+  const replica_program* const replica = at.process == nullptr ? nullptr : at.process->replica(chain);
+  return replica != nullptr && replica->core().status().has_store_defect;
+}
+
+bool site::has_lost_last_intact_store() const {
+  return std::ranges::any_of(damaged_stores, [this](const damaged_store& each) {
+    return has_store_defect(*each.at, each.chain) && loss_among(each.intact, 1);
+  });
+}
+
 bool site::are_queries_exhausted_since(time_point since) const {
   return knobs.was_reached_since(membership::knobs::queries_max, since) ||
          knobs.was_reached_since(membership::knobs::queries_heard_max, since);

@@ -73,6 +73,14 @@ struct destruction {
   time_point at{};                    ///< set by `site::destroy_directory`
 };
 
+struct damaged_store {
+  const machine* at = nullptr;
+  chain_choice chain;
+  std::vector<replication::member> intact;  ///< the other replicas at that time, without the damaged ones
+};
+
+[[nodiscard]] bool has_store_defect(const machine& at, chain_choice chain);
+
 /// The hosts of a run with their supervisors, and the ground truth that the checks use.
 ///
 /// `node_cluster` also feeds the checks of the scripted worlds. The generator ignores them, since they know the
@@ -114,6 +122,8 @@ public:
   [[nodiscard]] bool has_fault_since(time_point since) const noexcept { return faults_until_ >= since; }
   /// Returns why a majority or all replicas of a chain no longer exist, if that is so.
   [[nodiscard]] std::optional<destruction> permanent_loss();
+  /// Whether a store is still damaged, and the intact copies beside it have been destroyed.
+  [[nodiscard]] bool has_lost_last_intact_store() const;
   void check_votes();
   void check_copy(host_record& which);
   void expect_quick_exit(const host_record& which);
@@ -128,7 +138,7 @@ public:
 
   std::function<void(const destruction&)> on_destroyed;
   std::vector<time_point> rollbacks;  ///< when an older directory or a copy began to run
-  std::vector<std::pair<node_id, chain_choice>> damaged_stores;
+  std::vector<damaged_store> damaged_stores;
   time_point clock_stopped_until{};
   time_point restarted_at{};  ///< when a host that will return last got its signal
 
