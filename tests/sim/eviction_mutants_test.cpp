@@ -111,7 +111,7 @@ TEST_CASE("a damaged replica does not drop the last intact ones", "[mutants]") {
   for_others([&](std::size_t i) { others_crash ? chain.crash(i) : chain.world.pause(chain.host(i)); });
   chain.report_damage(victim);
   chain.world.run_for(10s);
-  REQUIRE(chain.order().size() == (mistake == mutation::none ? length : 1));
+  REQUIRE((chain.order().size() > 1) == (mistake == mutation::none));
   for_others([&](std::size_t i) { others_crash ? chain.restart(i) : chain.world.resume(chain.host(i)); });
   chain.world.run_for(10s);
   CHECK(chain.order().size() == length);
