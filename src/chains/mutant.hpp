@@ -37,9 +37,9 @@ enum class chains_mutation : std::uint8_t {
   plans_while_cut_off,   ///< a node that cannot reach the table remains the planner
   merges_past_page,      ///< a merged scan continues behind the last key of a chain that has more
   freezes_repairs,       ///< no replica is replaced while a third of the nodes are absent
-  leaves_last_copy,      ///< a node leaves with the last copy of a chain, although another node could take it
   // The following ones belong to `./dev sim operations`.
   forgives_crash_loop,        ///< a node that returns again and again keeps its shards
+  leaves_last_copy,           ///< a node leaves with the last copy of a chain, although another node could take it
   restarts_shard_uncompared,  ///< the last replica restarts its shard without asking the other nodes
 };
 

@@ -15,7 +15,6 @@ enum class node_mutation : std::uint8_t {
   voters_need_replica,      ///< a node learns the voters of its chain only from a replica that serves
   founds_beside_data,       ///< nodes found an empty chain while a member with other settings holds data
   forgets_absent_data,      ///< they do so while that member restarts
-  leaves_with_last_copy,    ///< a node leaves without checking what the others hold
   ignores_other_folder,     ///< a lone node with data acts like a new node if `expect` is above 1
   client_leaves_lone_node,  ///< a client changes from a lone node to a shared chain that runs beside it
   refuses_older_copy,       ///< no chain can be forced with a copy that a later view has dropped
@@ -41,7 +40,6 @@ enum class node_mutation : std::uint8_t {
   lone_node_ignores_chain,  ///< a re-imaged node serves a private chain beside its cluster
   sizes_by_own_expect,      ///< each node takes the size of a chain that stores none from its own `expect`
   votes_stay_behind,        ///< a voter without a replica keeps its vote until `replace_after` has passed
-  leaves_with_majority,     ///< a node leaves although the majority needs its vote, and a successor exists
   leaves_as_leader,         ///< a node leaves without resigning from its term
   bars_replaced_node,       ///< the chain never admits a node again that was replaced
   evicts_without_witness,   ///< a replica becomes the only one by its own accusation
@@ -52,6 +50,8 @@ enum class node_mutation : std::uint8_t {
   // The following ones belong to `./dev sim operations`.
   forgets_silent_nodes,     ///< a call takes a node for gone that has answered it, and has then been declared failed
   retry_forgets_offers,     ///< the retry of a leave does not wait for a silent node that has offered to the first call
+  leaves_with_last_copy,    ///< a node leaves without checking what the others hold
+  leaves_with_majority,     ///< a node leaves although the majority needs its vote, and a successor exists
   keeps_one_copy,           ///< a leave needs only one other copy in a chain of three
   bare_voter_goes,          ///< a needed voter without a replica does not wait for the copies of others
   votes_wait_for_copy,      ///< only a replica takes the vote of a node that leaves or is absent

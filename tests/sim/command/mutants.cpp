@@ -66,7 +66,7 @@ room operations_with_mutants() {
       std::set{node::leaves_with_last_copy, node::never_replaces_voter, node::keeps_one_copy, node::votes_wait_for_copy,
                node::waits_before_restart, node::recovers_past_silence, node::restarts_uncompared, node::forgets_twin,
                node::forgets_silent_nodes, node::retry_forgets_offers, node::settles_before_shards,
-               node::leaves_with_majority, node::votes_stay_behind},
+               node::leaves_with_majority},
       std::set{node::bare_voter_goes, node::ignores_nomination, node::skips_root_confirmation});
   add(artillery::chains::chains_mutation_names,
       std::set{shards::leaves_last_copy, shards::forgives_crash_loop, shards::restarts_shard_uncompared});
