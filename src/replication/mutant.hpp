@@ -200,6 +200,7 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::session_ignores_slew:
     case mutation::shorter_log_restarts:
     case mutation::takes_foreign_position:
+    case mutation::thaws_unfenced:
     case mutation::trims_by_earlier_view:
     case mutation::trusts_what_it_read:
     case mutation::upkeep_misses_usage:

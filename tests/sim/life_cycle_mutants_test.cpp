@@ -1,6 +1,9 @@
 // Mutants of the life cycle that need a state which hardly any seed reaches.
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
+#include <string>
+#include <vector>
 
 #include "catch.hpp"
 #include "chains/placement/disk_room.hpp"
@@ -8,8 +11,12 @@
 #include "node/leave/leave_procedure.hpp"
 #include "node/mutant.hpp"
 #include "node/procedures/operator_sequence.hpp"
+#include "replication/interface/epochs.hpp"
 #include "replication/mutant.hpp"
 #include "sim/planting.hpp"
+#include "worlds/nodes/node_cluster.hpp"
+#include "worlds/nodes/node_load.hpp"
+#include "worlds/nodes/node_process.hpp"
 
 namespace artillery::detail::survey_tests {
 
@@ -100,6 +107,38 @@ TEST_CASE("mutant: the planner chooses a disk without room to compact the copy",
   CHECK_FALSE(fits_in(2 * shard_bytes));
   const planting mistake{replication::mutation::copies_ignore_room};
   CHECK(fits_in(2 * shard_bytes));
+}
+
+TEST_CASE("mutant: a node uses the chain that its re-imaged peers have founded", "[life][mutants]") {
+  const auto uses_other_chain = [] {
+    std::vector<node_config> configs(4);
+    for (std::size_t i = 0; i < configs.size(); ++i) {
+      configs[i].name = configs[i].directory = "n" + std::to_string(i);
+      configs[i].expect = 3;
+    }
+    sim::world where{1};
+    sim::node_cluster cluster{where, configs, random{1}};
+    std::vector<sim::machine>& all = cluster.machines();
+    const sim::node_load load{where, all, cluster.checks(), random{2}};
+    for (std::size_t i = 0; i < 3; ++i) cluster.start(all[i]);
+    where.run_for(5s);
+    const std::uint64_t first = cluster.checks().newest_view().epoch;
+    cluster.partition({0});
+    for (std::size_t i = 1; i < all.size(); ++i) cluster.lose_directory(all[i]);
+    where.run_for(5s);
+    for (std::size_t i = 1; i < all.size(); ++i) cluster.start(all[i]);
+    where.run_for(5s);
+    REQUIRE_FALSE(replication::are_of_one_chain(first, cluster.checks().newest_view().epoch));
+    const time_point healed_at = where.now();
+    cluster.heal();
+    where.run_for(20s);
+    const bool has_served = load.read_since(0) >= healed_at || load.served_since(0) >= healed_at;
+    for (sim::machine& each : all) cluster.kill(each, true);
+    return has_served;
+  };
+  CHECK_FALSE(uses_other_chain());
+  const planting mistake{node_mutation::client_uses_any_chain};
+  CHECK(uses_other_chain());
 }
 
 }  // namespace artillery::detail::survey_tests

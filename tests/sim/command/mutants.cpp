@@ -113,8 +113,9 @@ std::vector<room> rooms_with_mutants() {
     } else if (one.name == "nodes") {
       add_mutants<artillery::detail::node_mutation>(one, artillery::detail::node_mutation_names, any, [](auto which) {
         using enum artillery::detail::node_mutation;
-        return which != relies_on_leaving_node && which != joins_with_unsaved_writes &&
-               which != shrink_drops_last_copy && which != shrinks_unconfirmed && which < forgets_silent_nodes;
+        return which != relies_on_leaving_node && which != client_uses_any_chain &&
+               which != joins_with_unsaved_writes && which != shrink_drops_last_copy && which != shrinks_unconfirmed &&
+               which < forgets_silent_nodes;
       });
       add_mutants<replication::machines::log_mutation>(
           one, replication::machines::log_mutation_names, any,

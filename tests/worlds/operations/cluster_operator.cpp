@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "node/chain_lives.hpp"
+
 namespace artillery::sim::operations {
 
 using namespace std::chrono_literals;
@@ -176,7 +178,22 @@ void cluster_operator::await_drain(host_record& which) {
                             });
 }
 
+/// "A sharded cluster also forgets the drain when the node has been absent for `--replace-after`."
+bool cluster_operator::may_have_forgotten_drain(const host_record& which) {
+  duration absence{};
+  for (const step& each : site_.plan.steps) absence += is_fault(each.kind) ? each.length : duration{};
+  const auto is_replica = [&](chain_choice chain) {
+    return detail::lists_node(site_.chosen_view(chain).replicas, which.at.directory.id);
+  };
+  return site_.plan.shards != 0 && absence >= site_.plan.replace_after &&
+         (is_replica({}) || std::ranges::any_of(site_.data_chains(), is_replica));
+}
+
 void cluster_operator::finish_drain(host_record& which) {
+  if (may_have_forgotten_drain(which)) {
+    which.role = host_role::draining;
+    return;
+  }
   site_.cluster.note("drained", which.at);
   which.role = host_role::unused;
   site_.destroy_directory(which, {promise::drain});

@@ -53,6 +53,7 @@ private:
   void call_drain(host_record& which);
   void on_drain_ended(host_record& which, bool undoes, std::error_code error);
   void await_drain(host_record& which);
+  [[nodiscard]] bool may_have_forgotten_drain(const host_record& which);
   void finish_drain(host_record& which);
   void call_resize();
   void call_rival_resize(std::size_t size);
