@@ -83,7 +83,7 @@ bool cluster_operator::provide_hosts(std::size_t count) {
 
 void cluster_operator::signal(host_record& which, host_role next) {
   which.role = next;
-  which.signalled_at = site_.now();
+  site_.note_signal(which);
   site_.cluster.note("leaves", which.at);
   // Half of the operators use `--restart` where they could.
   const bool restarts = next == host_role::restarting && site_.random_for("restart flag").chance(1, 2);

@@ -177,11 +177,22 @@ void site::check_copies_left(const host_record& retired) {
   if (now() - retired.signalled_at >= plan.leave_timeout) return;
   if (plan.size < 3 || plan.has(step_kind::resize) || plan.percent_full.front() != 0 || !rollbacks.empty()) return;
   for (const chain_choice chain : data_chains()) {
-    const std::vector<replication::member> replicas = chosen_view(chain).replicas;
-    const auto exists = [this](const replication::member& each) { return !destroyed_.contains(each.id.node); };
-    if (std::ranges::count_if(replicas, exists) < 2)
+    if (copies_of(chain) < 2 && std::ranges::count(retired.short_elsewhere, chain) == 0)
       verdicts.breach(promise::floor, "the leave of " + retired.name() + " takes a chain down to one copy");
   }
+}
+
+std::ptrdiff_t site::copies_of(chain_choice chain) {
+  const auto exists = [this](const replication::member& each) { return !destroyed_.contains(each.id.node); };
+  return std::ranges::count_if(chosen_view(chain).replicas, exists);
+}
+
+void site::note_signal(host_record& which) {
+  which.signalled_at = now();
+  which.short_elsewhere = data_chains();
+  std::erase_if(which.short_elsewhere, [&](chain_choice chain) {
+    return copies_of(chain) >= 2 || detail::lists_node(chosen_view(chain).replicas, which.at.directory.id);
+  });
 }
 
 void site::check_votes() {

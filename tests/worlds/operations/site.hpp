@@ -49,6 +49,8 @@ struct host_record {
   bool has_process = false;   ///< as of the supervisor's last look
   time_point down_until{};    ///< the supervisor starts no process before this time
   time_point signalled_at{};  ///< for its present leave
+  /// Chains that had one copy then, at another host. A leave that has timed out can cause that.
+  std::vector<chain_choice> short_elsewhere{};
   time_point silent_from{};   ///< beginning of its last time without a process or without a working network
   time_point silent_until{};  ///< the end of that; the present while it lasts
   time_point firewalled_until{};
@@ -113,6 +115,8 @@ public:
   /// Starts the processes that are due, and handles those that have exited.
   void supervise();
   void kill(host_record& which, bool loses_power);
+  /// The host gets its signal to leave.
+  void note_signal(host_record& which);
   void destroy_directory(host_record& which, const destruction& why);
   void put_directory(host_record& which, const simulated_directory& image);
 
@@ -147,6 +151,7 @@ private:
   void on_exit(host_record& which);
   [[nodiscard]] std::optional<promise> promise_of_leave(const host_record& which);
   void check_copies_left(const host_record& retired);
+  [[nodiscard]] std::ptrdiff_t copies_of(chain_choice chain);
   [[nodiscard]] bool may_start(const host_record& which);
   [[nodiscard]] std::optional<destruction> loss_among(const std::vector<replication::member>& nodes,
                                                       std::size_t needed) const;
