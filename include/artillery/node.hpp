@@ -506,7 +506,7 @@ public:
   /// An absent node is replaced without waiting for `replace_after`.
   /// The drain survives restarts. One chain stores 31 drains, and then forgets the oldest one of an absent node. A
   /// sharded cluster forgets a drained node that has been absent for `chains::config::replace_after`. If the node
-  /// may have been away that long, repeat both calls.
+  /// may have been away that long, repeat the drain and the wait.
   /// Signature: void(std::error_code, std::string). The text explains each error.
   /// Errors: errc::unknown_member; errc::last_copy (too few nodes would remain); errc::disk_full (the other disks have
   /// no room for the shards); errc::not_serving (no shared chain is in force here);

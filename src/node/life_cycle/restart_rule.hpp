@@ -9,9 +9,9 @@
 // Whether a replica may restart its chain or shard from the disk.
 //
 // The replica itself compares its log with those of its view. But after a shutdown, that view may list only the last
-// node, whose disk may have been reverted since. So the running nodes outside the view are heard first. A node in the
-// view is a witness, too: if it knows a later view that a reverted voter has forgotten, it takes no part in the
-// election.
+// node, whose disk may have been reverted since. So the running nodes outside the view are heard first. Answers from
+// inside the view count, too: a node that knows a later view, which a reverted voter has forgotten, takes no part in
+// the election.
 namespace artillery::detail {
 
 struct restart_verdict {

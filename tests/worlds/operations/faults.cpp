@@ -117,7 +117,7 @@ void faults::strike(active_fault& fault, host_record& victim, detail::random& ra
   }
 }
 
-/// Only beside an intact replica, since a damaged last copy needs a backup.
+/// Only beside two other replicas of which one is intact, since a damaged last copy needs a backup.
 void faults::damage_store(machine& at, chain_choice chain) {
   if (at.process == nullptr) return;
   at.process->with_replica(chain, [this, &at, chain](replication::core& replica, const auto& step) {
