@@ -110,6 +110,15 @@ TEST_CASE("a node that is restarted in order again and again returns to the chai
   }
 }
 
+TEST_CASE("a node in memory refuses to leave for a restart, and keeps serving", "[node][leave]") {
+  town here;
+  watched& lone = here.all.start(here.all.config(1));
+  REQUIRE_FALSE(here.put(lone, "k", "kept"));
+  CHECK(here.leave(lone, leave_options{15s}.restart(true)) == artillery::errc::invalid_argument);
+  CHECK(here.read(lone, "k") == "kept");
+  CHECK_FALSE(here.leave(lone, leave_options{15s}));
+}
+
 TEST_CASE("when two replicas leave at the same time, the third node keeps the data", "[node][leave]") {
   town here;
   const auto three = here.start_three();
