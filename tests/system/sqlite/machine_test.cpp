@@ -61,6 +61,13 @@ constexpr std::array bad_only_if_new{
     "INSERT INTO child(later) VALUES (9)",
     "INSERT INTO t(rowid, x) VALUES (9223372036854775807, 7)",
     "INSERT INTO t SELECT sum(unused) FROM dbstat",
+    "CREATE VIRTUAL TABLE pages USING dbstat",
+    "EXPLAIN SELECT * FROM t",
+    "ALTER TABLE t ADD y DEFAULT 0 CHECK (y > 0)",
+    "ALTER TABLE t ADD y; SELECT * FROM pragma_quick_check",
+    "CREATE TABLE copy AS SELECT * FROM t",
+    "CREATE TABLE copy AS SELECT * FROM json_each('[1]')",
+    "INSERT INTO t VALUES (zeroblob(17e6))",
     "INSERT INTO t SELECT sum(mem) FROM sqlite_stmt",
     "INSERT INTO t VALUES (fts3_tokenizer('simple'))",
     R"(CREATE INDEX i ON t("y"); ALTER TABLE t ADD y; DELETE FROM t WHERE x = 1)",
@@ -85,6 +92,11 @@ std::string stamped(const std::string& sql, int days = 0) {
 using texts = std::vector<std::string>;
 
 struct database {
+  /// Begins with what this SQL has stored before replication, if anything.
+  explicit database(const std::string& adopted = "") {
+    if (!adopted.empty()) connection{folder.file("data")}.run(adopted);
+    adapted = as_state_machine(machine);
+  }
   /// Applies the entries as one group, and returns their results.
   texts apply(const texts& entries) {
     std::vector<committed_entry> group;
@@ -100,7 +112,7 @@ struct database {
 
   support::scratch_directory folder;
   sqlite_machine machine{folder.file("data")};
-  std::unique_ptr<state_machine> adapted = as_state_machine(machine);
+  std::unique_ptr<state_machine> adapted;
 };
 
 struct counting_context final : digest_context {
@@ -124,6 +136,11 @@ texts faults_of(const texts& entries, std::uint64_t seed = 1) {
     return std::make_shared<sqlite_machine>(folder.file(std::to_string(number)));
   };
   return check_state_machine(opener, {entries.begin(), entries.end()}, {.seed = seed});
+}
+
+/// Returns a query that yields the numbers from 1 on, as `n`.
+std::string numbers(const std::string& count = "-1") {
+  return "(WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c LIMIT " + count + ") SELECT n FROM c)";
 }
 
 /// While it exists, one of SQLite's reads or writes fails, after `successes` that work.
@@ -225,9 +242,176 @@ TEST_CASE("a bad statement is refused, and harms no other entry of its batch") {
 
 TEST_CASE("an exhausted AUTOINCREMENT refuses further rows") {
   database one;
-  CHECK(one.apply({stamped(schema), stamped("INSERT INTO counted VALUES (9223372036854775807)"),
+  CHECK(one.apply({stamped(schema), stamped("INSERT INTO sqlite_sequence VALUES ('counted', 9223372036854775807)"),
                    stamped("INSERT INTO counted DEFAULT VALUES"), stamped("SELECT count(*) FROM counted")}) ==
-        texts{"ok ", "ok ", "refused database or disk is full", "ok 1;"});
+        texts{"ok ", "ok ", "refused database or disk is full", "ok 0;"});
+}
+
+TEST_CASE("a foreign key is checked after each statement, unless it is deferred") {
+  database one{schema};
+  CHECK(one.run("INSERT INTO child(x) VALUES (1); INSERT INTO t VALUES (1)") ==
+        "refused FOREIGN KEY constraint failed");
+  CHECK(one.run("INSERT INTO child(later) VALUES (1); INSERT INTO t VALUES (1)") == "ok ");
+}
+
+TEST_CASE("a transaction cannot read the columns of sqlite_master that differ between nodes") {
+  database one{R"(CREATE TABLE t(x); CREATE VIEW pages AS SELECT rootpage FROM sqlite_master;
+    CREATE TABLE parent(id INTEGER PRIMARY KEY); CREATE TABLE child(id REFERENCES parent ON DELETE CASCADE);
+    INSERT INTO parent VALUES (1); INSERT INTO child VALUES (1);
+    CREATE TRIGGER removed AFTER DELETE ON child BEGIN INSERT INTO t SELECT * FROM pages; END)"};
+  for (const char* sql : {
+           "INSERT INTO t SELECT rootpage FROM sqlite_master",
+           "INSERT INTO t SELECT sql FROM main.SQLITE_SCHEMA WHERE name = '_log'",
+           "INSERT INTO t SELECT * FROM pages",
+           "INSERT INTO t SELECT rootpage FROM json_each('[1]'), sqlite_master",
+           "CREATE TABLE u(x); INSERT INTO u SELECT rootpage FROM sqlite_master",
+           "CREATE VIRTUAL TABLE f USING fts5(rootpage, content = sqlite_master); INSERT INTO f(f) VALUES ('rebuild')",
+           "CREATE VIRTUAL TABLE f USING fts4(sql, content=sqlite_master); INSERT INTO t SELECT * FROM f",
+           "DELETE FROM parent",
+           "DROP TABLE parent",
+       }) {
+    CAPTURE(sql);
+    CHECK(one.run(sql) == "refused only a query may read rootpage or sql of sqlite_master");
+  }
+  CHECK(one.run("SELECT type FROM sqlite_master WHERE name = 't'") == "ok table;");
+  CHECK(one.machine.query("SELECT count(rootpage) FROM sqlite_master WHERE name = 't'") == "1;");
+}
+
+TEST_CASE("a transaction can change the schema") {
+  database one{shop};
+  for (const char* sql : {
+           "CREATE TABLE t(id INTEGER PRIMARY KEY AUTOINCREMENT, a UNIQUE CHECK (a > 0)); INSERT INTO t(a) SELECT 1",
+           "CREATE TABLE IF NOT EXISTS t(a); CREATE VIEW v AS SELECT a FROM t; CREATE INDEX i ON t(a + 1); ANALYZE; "
+           "REINDEX",
+           "ALTER TABLE t ADD b DEFAULT 'x'; ALTER TABLE t RENAME b TO c; ALTER TABLE t DROP c; ALTER TABLE t RENAME "
+           "TO u",
+           "ALTER TABLE u ADD size DEFAULT 1 CHECK (size > 0)",
+           "ALTER TABLE u ADD twice AS (2 * a); UPDATE u SET a = 2; INSERT INTO u(a) VALUES (3)",
+           "CREATE VIRTUAL TABLE f USING fts4(x); INSERT INTO f VALUES ('a'); ALTER TABLE f RENAME TO g; DROP TABLE g",
+           "DROP INDEX i; DROP VIEW v; DROP TABLE u; DROP TRIGGER added; DROP TRIGGER removed; DROP TABLE notes",
+       }) {
+    CAPTURE(sql);
+    CHECK(one.run(sql) == "ok ");
+  }
+}
+
+TEST_CASE("automerge in FTS4 gives the same index at all nodes") {
+  texts entries{stamped("CREATE VIRTUAL TABLE f USING fts4(x); INSERT INTO f(f) VALUES ('automerge=2')")};
+  for (int i = 0; i < 24; ++i)
+    entries.push_back(
+        stamped("INSERT INTO f SELECT 'w" + std::to_string(i) + "x' || hex(n * 7919) FROM " + numbers("3000")));
+  database grouped, reopened;
+  CHECK(grouped.apply(entries) == texts(entries.size(), "ok "));
+  for (const std::string& entry : entries) {
+    REQUIRE(reopened.adapted->recover_after_exception());
+    reopened.apply({entry});
+  }
+  counting_context context;
+  CHECK(grouped.digest(context) == reopened.digest(context));
+}
+
+TEST_CASE("a table that already has the highest rowid takes no rows until that changes") {
+  const std::string columns = GENERATE("x", "x, _rowid_");
+  const std::string sql = "CREATE TABLE t(" + columns + R"(); INSERT INTO t(rowid) VALUES (9223372036854775807);
+    CREATE TABLE other(x); CREATE TABLE feeds(x);
+    CREATE TRIGGER added AFTER INSERT ON feeds BEGIN INSERT INTO t(x) VALUES (1); END;
+    CREATE VIRTUAL TABLE f USING fts4(x); INSERT INTO f(rowid, x) VALUES (9223372036854775807, 'a'))";
+  const bool is_adopted = GENERATE(true, false);
+  database one{is_adopted ? sql : ""};
+  if (!is_adopted) REQUIRE(one.apply({stamped(""), sql}) == texts{"ok ", "ok "});
+  for (const char* bad : {"INSERT INTO t(x) VALUES (1)", "INSERT INTO feeds VALUES (1)", "INSERT INTO f VALUES ('b')",
+                          "ALTER TABLE t RENAME TO u; INSERT INTO u(x) VALUES (1)"}) {
+    CAPTURE(bad);
+    CHECK(one.run(bad).starts_with("refused the table has rowid 9223372036854775807"));
+  }
+  CHECK(one.run("INSERT INTO other VALUES (1)") == "ok ");
+  CHECK(one.run("UPDATE t SET rowid = 5; DELETE FROM f WHERE rowid > 5") == "ok ");
+  CHECK(one.run("INSERT INTO f VALUES ('b'); INSERT INTO t(x) VALUES (1) RETURNING rowid") == "ok 6;");
+  for (const char* bad :
+       {"UPDATE t SET rowid = 9223372036854775807 WHERE rowid = 5",
+        "INSERT INTO t(rowid) VALUES (9223372036854775807), (NULL); DELETE FROM t WHERE rowid > 1e18"})
+    CHECK(one.run(bad) == "refused rowid 9223372036854775807 is not allowed");
+}
+
+TEST_CASE("a new column does not capture a string in double quotes") {
+  const std::string sql = R"(CREATE TABLE t(x, stored AS (x || "y") STORED); CREATE INDEX joined ON t(x || "y");
+    CREATE INDEX part ON t(x) WHERE x != "y"; CREATE VIEW v AS SELECT "y" FROM t; INSERT INTO t VALUES (1), (2))";
+  const std::string origin = GENERATE("adopted", "old entry", "new entry");
+  database one{origin == "adopted" ? sql : ""};
+  if (origin != "adopted") REQUIRE(one.apply({origin == "old entry" ? sql : stamped(sql)}) == texts{"ok "});
+  CHECK(one.run("ALTER TABLE t ADD y; DELETE FROM t WHERE x = 1; SELECT * FROM t, v") == "ok 2|2y|NULL|y;");
+  CHECK(connection{one.folder.file("data")}.run("PRAGMA integrity_check") == "ok;");
+}
+
+TEST_CASE("an index on nothing but a string in double quotes must be dropped before ALTER TABLE") {
+  database one{R"(CREATE TABLE t(x); CREATE INDEX i ON t("y"); INSERT INTO t VALUES (1))"};
+  CHECK(one.run("ALTER TABLE t ADD y; DELETE FROM t WHERE x = 1").starts_with("refused error in index i"));
+  CHECK(one.run("DROP INDEX i; ALTER TABLE t ADD y; DELETE FROM t WHERE x = 1") == "ok ");
+}
+
+TEST_CASE("a transaction that exceeds a limit is refused, and leaves nothing behind") {
+  std::string wide = "SELECT 0";
+  for (int i = 0; i < 1000; ++i) wide += ", zeroblob(1e7) || " + std::to_string(i);
+  const std::vector<std::pair<std::string, std::string>> cases{
+      {"SELECT count(*) FROM " + numbers(), "too many steps"},
+      {"INSERT INTO t SELECT zeroblob(1e5) FROM " + numbers(), "too much data"},
+      {"INSERT INTO keyed SELECT n, zeroblob(1e5) FROM " + numbers(), "too much data"},
+      {"INSERT INTO sqlite_sequence SELECT n, zeroblob(1e5) FROM " + numbers(), "too much data"},
+      {"UPDATE t SET x = zeroblob(1e7)", "too much data"},
+      {"SELECT hex(zeroblob(1e5)) FROM " + numbers(), "too much data"},
+      {"SELECT zeroblob(1e5) FROM " + numbers() + " ORDER BY -n", "too much temporary data"},
+      {"CREATE INDEX i ON t(zeroblob(1e6) || x)", "too much temporary data"},
+      {"SELECT json_group_array(hex(zeroblob(1e4))) FROM " + numbers(), "too much memory"},
+      {wide, "too much memory"},
+      {"SELECT zeroblob(9e8)", "string or blob too big"},
+  };
+  database one{
+      "CREATE TABLE t(x); CREATE TABLE keyed(k PRIMARY KEY, v) WITHOUT ROWID;"
+      "CREATE TABLE counted(id INTEGER PRIMARY KEY AUTOINCREMENT); INSERT INTO t SELECT n FROM " +
+      numbers("1000")};
+  for (const auto& [sql, reason] : cases) {
+    CAPTURE(sql.substr(0, 80));
+    CHECK(one.run("INSERT INTO t VALUES (1); " + sql) == "refused " + reason);
+    CHECK(one.run("SELECT sum(x) FROM t") == "ok 500500;");
+  }
+  CHECK_THROWS_WITH(one.machine.query(wide), "too much memory");
+  CHECK(one.run("INSERT INTO t VALUES (zeroblob(16e6)); SELECT length(x) FROM t WHERE rowid > 1000") == "ok 16000000;");
+}
+
+TEST_CASE("the limits count the same in databases with equal rows and different pages") {
+  const std::string rows =
+      std::string{shop} + "; INSERT INTO orders(note) SELECT 'tea ' || hex(n) FROM " + numbers("5000");
+  const std::string sql =
+      "INSERT INTO orders(note) SELECT note || ' milk' FROM orders; ALTER TABLE orders ADD more;"
+      "INSERT INTO notes(notes) VALUES ('optimize'); ANALYZE; DROP TABLE tags; CREATE INDEX i ON orders(note);"
+      "SELECT length(zeroblob(2e5) || note) FROM notes('milk') ORDER BY rank LIMIT 50";
+  const auto counts = [&](const std::string& before, const std::string& after) {
+    const support::scratch_directory folder;
+    connection{folder.file("data")}.run(before + ";" + rows + ";" + after);
+    user_connection writer{folder.file("data"), SQLITE_OPEN_READWRITE};
+    writer.run("BEGIN; SELECT * FROM _log");
+    const table_names none;
+    writer.run_limited(stamped(sql), authorize_entry, &none);
+    std::int64_t memory = 0;
+    writer.for_each_row("SELECT zeroblob(3e5) || 1", [&](sqlite3_stmt*) { memory = running.memory; });
+    writer.run("COMMIT");
+    return std::array{running.steps, running.row_bytes, memory};
+  };
+  const auto plain = counts("CREATE TABLE _log(applied)", "");
+  CHECK(std::ranges::min(plain) > 0);
+  CHECK(plain == counts("CREATE TABLE _log(applied, history TEXT DEFAULT ''); CREATE TABLE gap AS SELECT zeroblob(1e6)",
+                        "DROP TABLE gap"));
+}
+
+TEST_CASE("a lack of memory never becomes the result of an entry") {
+  database one{shop};
+  const std::string sql = "INSERT INTO orders(note) VALUES ('tea'); SELECT length(hex(zeroblob(4e6)))";
+  sqlite3_hard_heap_limit64(4 << 20);
+  CHECK_THROWS_WITH(one.run(sql), Catch::Contains("out of memory"));
+  sqlite3_hard_heap_limit64(0);
+  sqlite3_soft_heap_limit64(0);
+  REQUIRE(one.adapted->recover_after_exception());
+  CHECK(one.run(sql + "; SELECT count(*) FROM orders") == "ok 8000000;1;");
 }
 
 TEST_CASE("a failed read or write never becomes the result of an entry") {
@@ -285,20 +469,21 @@ TEST_CASE("an old entry gets the result that released versions gave it") {
     entries.insert(entries.end(), {sql, stamped("SELECT date('now')")});
     expected.insert(expected.end(), {result, "ok 2001-09-09;"});
   }
-  CHECK(database{}.apply(entries) == expected);
-  CHECK(database{}.apply({"CREATE VIRTUAL TABLE f USING fts5(x); SELECT * FROM f('a')"}).at(0).starts_with("refused "));
+  CHECK(database().apply(entries) == expected);
+  CHECK(database().apply({"CREATE VIRTUAL TABLE f USING fts5(x); SELECT * FROM f('a')"}).at(0).starts_with("refused "));
 }
 
 TEST_CASE("an entry that repairs old violations of a foreign key excuses no later one") {
   database one;
   one.apply({schema, "INSERT INTO child(later) VALUES (7), (7)"});
-  CHECK(one.apply({stamped("INSERT INTO child(later) VALUES (7); INSERT INTO t VALUES (7)"),
-                   stamped("INSERT INTO child(later) VALUES (8)")}) ==
-        texts{"ok ", "refused FOREIGN KEY constraint failed"});
+  // The result of the first entry depends on the version of SQLite.
+  const texts results = one.apply({stamped("INSERT INTO child(later) VALUES (7); INSERT INTO t VALUES (7)"),
+                                   stamped("INSERT INTO child(later) VALUES (8)")});
+  CHECK(results.at(1) == "refused FOREIGN KEY constraint failed");
 }
 
 TEST_CASE("a foreign key to the table of the marker does not stop the machine") {
-  CHECK(database{}.apply({stamped("CREATE TABLE c(x REFERENCES _log)")}) == texts{"ok "});
+  CHECK(database().apply({stamped("CREATE TABLE c(x REFERENCES _log)")}) == texts{"ok "});
 }
 
 TEST_CASE("changed statistics take effect with the next entry, as after a restart") {
@@ -308,13 +493,13 @@ TEST_CASE("changed statistics take effect with the next entry, as after a restar
                       stamped("SELECT a FROM t WHERE a IN (1, 2) AND b IN (1, 2)"),
                       stamped("UPDATE sqlite_stat1 SET stat = iif(idx = 'by_a', '9999 1', '9999 9999')"),
                       stamped("SELECT a FROM t WHERE a IN (1, 2) AND b IN (1, 2)")};
-  CHECK(database{}.apply(entries) == texts{"ok ", "ok ", "ok 2;1;", "ok ", "ok 1;2;"});
+  CHECK(database().apply(entries) == texts{"ok ", "ok ", "ok 2;1;", "ok ", "ok 1;2;"});
 }
 
 TEST_CASE("the time zone of the host does not matter") {
   setenv("TZ", "EAST-9", 1);
   tzset();
-  CHECK(database{}.run("SELECT time('now', 'localtime'), time('12:00', 'utc')") == "ok 01:46:40|12:00:00;");
+  CHECK(database().run("SELECT time('now', 'localtime'), time('12:00', 'utc')") == "ok 01:46:40|12:00:00;");
 }
 
 TEST_CASE("the digest covers the schema, rowids, values and types") {
