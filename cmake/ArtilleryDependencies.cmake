@@ -119,8 +119,8 @@ if(ARTILLERY_EXAMPLES)
 
   artillery_find_library(sqlite TARGET artillery::sqlite PACKAGE SQLite3 PACKAGE_TARGETS SQLite::SQLite3
     PKG_CONFIG sqlite3 PKG_CONFIG_FIRST)
-  artillery_check_dependency(sqlite TITLE SQLite TARGET artillery::sqlite VERSIONS 3.35 3.40 DEBIAN libsqlite3-dev
-    PROBE "#include <sqlite3.h>\nint main() { return sqlite3_threadsafe() == 0; }"
+  artillery_check_dependency(sqlite TITLE SQLite TARGET artillery::sqlite VERSIONS 3.40 3.40 DEBIAN libsqlite3-dev
+    PROBE "#define SQLITE_ENABLE_PREUPDATE_HOOK\n#include <sqlite3.h>\nint main() { return sqlite3_preupdate_count(0); }"
     WITHOUT "the example sqlite is left out")
 
   find_path(ARTILLERY_BOOST_HEADERS boost/asio/io_context.hpp)  # Boost.Asio needs only headers
