@@ -53,6 +53,7 @@ nav:
       - operating/monitoring.md
       - operating/backup.md
       - operating/recovery.md
+      - operating/poisoned-log.md
       - operating/upgrade.md
       - operating/tuning.md
       - operating/redis.md

@@ -47,6 +47,7 @@ artillery_library(admin
     requests/state_request.cpp
     requests/status_request.cpp
     requests/life_cycle_request.cpp
+    requests/log_request.cpp
     requests/table_request.cpp
     requests/talk_request.cpp
     server.cpp

@@ -90,6 +90,7 @@ void front_ends::add_handlers(const std::string& socket) {
   add_owner_handlers(dispatcher_, node_);
   add_chain_handlers(dispatcher_, node_);
   add_life_cycle_handlers(dispatcher_, node_);
+  add_log_handlers(dispatcher_, node_);
   add_table_handlers(dispatcher_, node_);
   add_key_handlers(dispatcher_, node_, given.keys, log_);
   dispatcher_.add("reload", reply_or_refuse(host_.reload, "Change the settings in that program"));

@@ -29,15 +29,18 @@ public:
 
   [[nodiscard]] const node_config& configuration() const noexcept { return detail::node_embedding::config_of(*this); }
   [[nodiscard]] http::latencies& latencies() const noexcept { return latencies_; }
+  [[nodiscard]] detail::node_observers::log_source log_source() const {
+    return detail::node_embedding::observers_of(*this).replicated_log();
+  }
   /// Returns nothing if the node has no replicated log.
   [[nodiscard]] std::optional<replication::log_status> log_status() const {
-    const auto log = detail::node_embedding::observers_of(*this).replicated_log();
+    const auto log = log_source();
     return log.status ? log.status() : std::nullopt;
   }
   /// Reports the metrics of the node and of its replicated log.
   void visit_all_metrics(const metric_sink& visit) const {
     visit_metrics(visit);
-    const auto log = detail::node_embedding::observers_of(*this).replicated_log();
+    const auto log = log_source();
     if (log.visit_metrics) log.visit_metrics(visit);
   }
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "log/apply/history_id.hpp"
-#include "replication/log_format/batch.hpp"
+#include "replication/log_format/window.hpp"
 
 // Work that blocks. The core describes it, and `disk_worker` and `machine_worker` do it on other threads.
 
@@ -65,6 +65,18 @@ struct entry_range {
   return std::ranges::any_of(ranges, [index](const entry_range& each) { return each.holds(index); });
 }
 
+/// L10: the entries of a call of `apply` that has thrown, or has not returned.
+struct suspect_entries {
+  /// After so many deaths at one entry, the next start pauses there. A single one may have any cause.
+  static constexpr std::uint64_t deaths_max = 2;
+
+  entry_range range{};       ///< all 0: none
+  std::uint64_t deaths = 0;  ///< of consecutive processes, each within a call for exactly these entries
+
+  /// Returns the record after which the next start tries the entries once more.
+  [[nodiscard]] suspect_entries for_next_start() const noexcept { return {range, std::min(deaths, deaths_max - 1)}; }
+};
+
 /// What the files of a node hold: a journal of consecutive entries, and at most one snapshot.
 struct stored_state {
   std::uint64_t first = 1;  ///< `last.index + 1` if the journal is empty
@@ -87,6 +99,9 @@ struct stored_state {
   snapshot_tag copy_of{};                        ///< L8: the last one that was received, until `disk::confirm_copy`
   std::vector<std::uint64_t> equalled_copies{};  ///< see `disk::set_equalled_copies`
   std::uint64_t identified_from = 0;             ///< see `disk::set_identified`
+  std::optional<log_skips> skips = log_skips{};  ///< see `disk::set_skips`; nothing if the record is damaged
+  suspect_entries suspects{};                    ///< as `disk::open` has found them
+  bool is_streamed = false;                      ///< `snapshot` needs the open database
 
   /// Whether the files show that this node has been part of a log.
   [[nodiscard]] bool has_log() const noexcept { return journal_bytes != 0 || snapshot || must_load; }
@@ -143,7 +158,7 @@ struct write_piece {
 /// Makes the received file the snapshot, with `must_load`. Resets the journal to its position, unless that is between
 /// `first - 1` and `last`.
 struct accept_received {};
-/// Clears `must_load`, or sets it.
+/// Clears `must_load`, or sets it. Erases a snapshot whose files the database has taken.
 struct mark_loaded {
   bool is_loaded = true;
   std::uint64_t linked_bytes = 0;  ///< after the load
@@ -175,6 +190,10 @@ struct set_equalled_copies {
   static constexpr std::size_t count_max = 64;
   std::vector<std::uint64_t> keys;
 };
+/// L14: records the skips that the state machine and the snapshot agree with.
+struct set_skips {
+  log_skips skips;
+};
 /// L12: records that the state machine has data of its own, which is to begin a log at this position; all 0 at first.
 struct begin_adoption {
   position at{};
@@ -183,11 +202,11 @@ struct begin_adoption {
 struct end_adoption {};
 }  // namespace disk
 
-using disk_job =
-    std::variant<disk::open, disk::append, disk::read, disk::trim, disk::reset, disk::read_piece, disk::write_piece,
-                 disk::accept_received, disk::mark_loaded, disk::accept_written, disk::erase_snapshot, disk::patch,
-                 disk::begin_adoption, disk::end_adoption, disk::set_initial, disk::set_verdict, disk::set_reached,
-                 disk::erase_partial, disk::confirm_copy, disk::set_equalled_copies, disk::set_identified>;
+using disk_job = std::variant<disk::open, disk::append, disk::read, disk::trim, disk::reset, disk::read_piece,
+                              disk::write_piece, disk::accept_received, disk::mark_loaded, disk::accept_written,
+                              disk::erase_snapshot, disk::patch, disk::begin_adoption, disk::end_adoption,
+                              disk::set_initial, disk::set_verdict, disk::set_reached, disk::erase_partial,
+                              disk::confirm_copy, disk::set_equalled_copies, disk::set_identified, disk::set_skips>;
 
 struct disk_result {
   std::error_code error{};
@@ -197,6 +216,14 @@ struct disk_result {
   bytes piece{};
   bool is_known_damage = false;  ///< an earlier job has reported the problem
   std::uint64_t hole_bytes = 0;  ///< of the whole snapshot, with a `piece`
+};
+
+/// L10: what a call of `apply` leaves in the node's files, so that the next start knows where it has ended.
+struct call_trace {
+  bool records_exception = false;
+  /// If this is set, it is recorded before the call, and `after` replaces it when the call has returned.
+  std::optional<suspect_entries> during{};
+  suspect_entries after{};
 };
 
 struct machine_job {
@@ -218,6 +245,9 @@ struct machine_job {
   /// L7: a position of the machine that the chain has. If a `database_guard` names another one, `load_snapshot` loads
   /// nothing. Its result is then that of a `recover` without a sync.
   position checked{};
+  bool is_check_doubtful = false;  ///< see `window_page::is_position_doubtful`
+  bool skips = false;              ///< L14: `apply` only passes the index of its one entry
+  call_trace trace{};
 };
 
 struct machine_result {
@@ -225,7 +255,7 @@ struct machine_result {
   /// `errc::machine_failed`, or the error of a file. With `errc::damaged_data`, the machine was not called.
   /// `errc::foreign_data`: a restored snapshot was not loaded, since the machine is not empty.
   std::error_code error{};
-  std::string problem{};
+  std::string problem{};         ///< without an error: a warning
   std::vector<bytes> results{};  ///< after an exception: those that were added before it
   std::uint64_t last_applied = 0;
   bool is_durable = false;
@@ -237,9 +267,10 @@ struct machine_result {
   std::uint64_t linked_bytes = 0;  ///< of a loaded snapshot: see `stored_state`
   /// Nothing if `last_applied` is above 0, or the state machine cannot tell.
   std::optional<bool> has_unreplicated_data{};
-  bool may_have_data = false;      ///< of a `sync` that has failed: `has_unreplicated_data` returns true, or throws
-  bool refuses_snapshots = false;  ///< after an error: see `database_guard`
-  bool needs_recovery = false;     ///< a `write_snapshot` that has failed has left the database closed
+  bool may_have_data = false;       ///< of a `sync` that has failed: `has_unreplicated_data` returns true, or throws
+  bool refuses_snapshots = false;   ///< after an error: see `database_guard`
+  bool needs_recovery = false;      ///< a `write_snapshot` that has failed has left the database closed
+  bool has_taken_snapshot = false;  ///< the loaded database shares files with the snapshot, and changes them
 };
 
 }  // namespace artillery::replication::machines

@@ -53,7 +53,15 @@ void log_core::read(ticket request, std::uint64_t from, std::size_t bytes_max, c
   reads_.add(request, from, bytes_max, make_step(given));
 }
 
+void log_core::skip(ticket request, std::uint64_t index, const std::vector<known_node>& members,
+                    std::optional<time_point> deadline, const log_context& given) {
+  mark_all_changed();
+  follower_.doubt();
+  skip_call_.begin(request, index, members, deadline, make_step(given));
+}
+
 void log_core::cancel(ticket request) {
+  skip_call_.cancel(request);
   submissions_.cancel(request);
   leadership_.cancel(request);
   barriers_.cancel(request);
@@ -72,6 +80,7 @@ void log_core::stop(const log_context& given) {
   barriers_.fail(errc::not_running, step);
   reads_.fail(errc::not_running, step);
   snapshots_.fail(errc::not_running, step);
+  skip_call_.stop(step);
   adoption_.fail(ending_ ? ending_->error : make_error_code(errc::not_running), step);
 }
 
@@ -87,6 +96,7 @@ void log_core::committed(const window_bounds& bounds, const std::optional<batch>
   if (!mutant(log_mutation::flush_misses_commit)) entries_.has_changed = true;
   older_release_.clear();
   follower_.note(bounds);
+  if (skips_.note(bounds.skips)) mark_all_changed();
   leadership_.known().note(bounds.term, make_step(given));
   if (follower_.checked_in() != 0) check_kind(bounds);
   if (appended) take(*appended, make_step(given));
@@ -95,6 +105,7 @@ void log_core::committed(const window_bounds& bounds, const std::optional<batch>
 void log_core::appended(ticket which, const append_outcome& outcome, const log_context& given) {
   if (adoption_.is_active()) return adoption_.appended(outcome, given.now);
   entries_.has_changed = true;
+  if (skip_call_.appended(which, outcome, make_step(given))) return follower_.doubt();
   const bool was_relief = relief_.finished(which);
   // Only a replica is notified when the window shrinks.
   if (outcome.error == errc::store_full || (was_relief && !peers_.is_at_replica())) follower_.doubt();
@@ -116,7 +127,8 @@ void log_core::queried(ticket which, std::error_code error, const window_page& p
   if (leadership_.known().answered(which, error, page, step)) return;
   if (adoption_.is_active()) return adoption_.queried(error, page, given.now);
   entries_.has_changed = true;
-  if (follower_.is_poll(which)) mark_all_changed();
+  if (follower_.is_poll(which) || (!error && skips_.note(page.bounds.skips))) mark_all_changed();
+  if (follower_.is_poll(which) && !error) skips_.note_check(page.bounds.skips);
   const position asked = follower_.answered(which, error, page, step);
   barriers_.answered(which, error ? std::nullopt : std::optional{page.bounds.last.index}, step.now);
   damage_.on_batches(which, page.batches, step);
@@ -132,6 +144,7 @@ void log_core::queried(ticket which, std::error_code error, const window_page& p
   if (!page.has_position && !mutant(log_mutation::ignores_lost_position))
     ending_ = asked == applier_.unchecked_position() ? other_history(asked.index)
                                                      : lost_position(asked, page.bounds.last, log_.end().index);
+  if (page.is_position_doubtful && asked == applier_.unchecked_position()) applier_.doubt_history();
   if (applier_.applied() > 0 && applier_.applied() < page.bounds.adopted_at &&
       !mutant(log_mutation::replaces_older_database))
     ending_ = older_than_adoption(applied(), page.bounds.adopted_at);
@@ -181,6 +194,7 @@ void log_core::call_ended(ticket which, std::error_code error, const bytes& answ
   const std::uint64_t before = log_.end().index;
   for (std::size_t i = 0; reply && i < reply->batches.size(); ++i) take(reply->batches[i], step);
   peers_.call_ended(which, error);
+  skip_call_.call_ended(which, error, answer);
   // The query also makes the client of a follower look for a new view.
   if (changes_.call_ended(which, reply, follower_.bounds()) || (!reply && setup_.is_follower)) follower_.doubt();
   damage_.on_batches(which, reply ? reply->batches : std::vector<batch>{}, step);
@@ -195,6 +209,8 @@ std::optional<peer_message> log_core::receive(const bytes& encoded, const machin
   const bool is_ahead = chain_.epoch != 0 && message->from.checked_in > chain_.epoch;
   if (is_ahead && !are_of_one_chain(message->from.checked_in, chain_.epoch)) return std::nullopt;
   peers_.note(message->from, own, now);
+  skip_call_.note(message->from);
+  if (skips_.is_outdated_by(message->from, chain_)) follower_.doubt();
   if (!message->from.is_follower) leadership_.note(message->from);
   donor_.holds().note_report(message->from, now, setup_);
   if (message->from.is_follower) follower_requests_.note(message->from, now);
@@ -236,7 +252,7 @@ void log_core::finished(machine_result result, const log_context& given) {
   if (result.history && applier_.has_lost_history(log_)) ending_ = missing_history(applied());
   if (result.of == machine_job::kind::write_snapshot) compaction_.snapshot_written(result, log_, step.now);
   if (result.of == machine_job::kind::write_snapshot && result.error) snapshots_.fail(result.error, step);
-  if (result.of == machine_job::kind::apply && !result.error)
+  if (result.of == machine_job::kind::apply && !result.error && !std::ranges::binary_search(skips_.entries(), next))
     submissions_.note_results(next, std::move(result.results));
   if (result.has_recovered && !result.error) {
     follower_.check_again();
@@ -260,7 +276,8 @@ bool log_core::is_steady() const {
   const std::uint64_t last = log_.end().index;
   return works() && state() == machine_state::complete && acute_problem().empty() && !holds_files_ && applied() > 0 &&
          own_index() == last && last + 1 >= std::max(follower_.bounds().first, follower_.bounds().kept_from) &&
-         !repair_.download().is_active() && !peers_.is_any_comparing() && witnesses_.next_meeting() == 0;
+         skips_.is_settled() && !repair_.download().is_active() && !peers_.is_any_comparing() &&
+         witnesses_.next_meeting() == 0;
 }
 
 void log_core::flush(const log_context& given) {
@@ -271,6 +288,7 @@ void log_core::flush(const log_context& given) {
   if (!was_steady) mark_all_changed();
   const std::optional<log_step> upkeep = begin(upkeep_, given);
   if (!ending_ && adoption_.is_pending() && adopts(step)) return;
+  if (upkeep && !ending_ && setup_.has_machine) tend_skips(*upkeep);
   if (upkeep && !ending_) tend_failure(*upkeep);
   if (ending_) {
     facts_ = {.has_entries = facts_.has_entries};
@@ -285,10 +303,8 @@ void log_core::flush(const log_context& given) {
   leadership_.flush({own_, peers_, submissions_, follower_.newest(), compaction_.writes_backup(applier_)}, step);
   own_.term = leadership_.report();
   facts_.awaited_epoch = leadership_.awaited_epoch();
-  if (backup_.is_asked()) {
-    const bool may_wait = own_.state == machine_state::complete && compaction_.problem().empty();
-    backup_.flush(held_files(), log_.stored(), may_wait ? std::nullopt : std::optional{problem()}, step);
-  }
+  skip_call_.flush({own_, skips_.of_chain(), follower_.bounds().last.index, peers_.is_at_replica()}, step);
+  if (backup_.is_asked()) backup_.flush(held_files(), log_.stored(), backup_obstacle(), step);
   peers_.flush(own_, step);
   changes_.flush(own_, follower_.bounds(), follower_.newest(), peers_, step);
   if ((upkeep && !mutant(log_mutation::status_misses_others)) || upkeep_.has_changed) ++upkeeps_;
@@ -304,6 +320,7 @@ bool log_core::adopts(const log_step& step) {
   log_.flush(0, step);
   submissions_.expire("this node is adopting its database", step);
   barriers_.flush(std::nullopt, step);
+  skip_call_.flush({own_, std::nullopt, 0, false}, step);
   if (backup_.is_asked()) backup_.flush({}, log_.stored(), "it is adopting its database", step);
   own_ = own_report();
   peers_.flush(own_, step);
@@ -323,7 +340,7 @@ void log_core::flush_entries(const log_step& step, const std::optional<log_step>
   if (upkeep) donor_.flush(own_, *upkeep);
   if (has_started()) {
     const std::uint64_t next = takes_entries() ? log_.end().index + 1 : 0;
-    follower_.poll_window(own_position(), applier_.unchecked_position(), next, step);
+    if (follower_.poll_window(own_position(), applier_.unchecked_position(), next, step)) skips_.begin_check();
     if (upkeep) catch_up(own_, *upkeep);
   }
   log_.flush(applied(), step);
@@ -373,7 +390,9 @@ void log_core::tend_copy(const log_step& step) {
   demand.is_backup = holds_files_;
   // A full disk must get space for the entries that lead to the first comparison.
   const bool is_trusted = digests_.is_confirmed() || (log_.may_be_full() && !is_wrong());
-  if (is_checked && is_trusted && !repair_.download().is_active() && applied() <= log_.end().index)
+  if (applier_.stopped_at() != 0)
+    compaction_.flush_stopped(holds_files_ && is_poisoned(), applier_, log_, step);
+  else if (is_checked && is_trusted && !repair_.download().is_active() && applied() <= log_.end().index)
     compaction_.flush(demand, applier_, log_, step);
   digest_demand paced = digests_.demand();
   paced.meets_at = witnesses_.next_meeting();
@@ -383,6 +402,18 @@ void log_core::tend_copy(const log_step& step) {
   applier_.flush(log_, step, paced);
   fitness_.judge_speed(applier_, follower_.newest(), peers_, chain_);
   applier_.update_credit(state() == machine_state::complete, follower_.newest(), step);
+}
+
+/// L14: decides which entries the state machine gets.
+void log_core::tend_skips(const log_step& step) {
+  const std::uint64_t after_snapshot = repair_.download().continues_at();
+  ending_ = skips_.flush(applier_, after_snapshot == 0 ? 0 : after_snapshot - 1, log_, step);
+  if (follower_.checked_in() != 0) applier_.end_backlog(follower_.newest());
+  entry_limits limits{skips_.entries(), skips_.waits_at(), peers_.newest_applied()};
+  // A backup needs a sound state, so the entry is not retried meanwhile.
+  if (holds_files_ && is_poisoned() && !std::ranges::binary_search(limits.skipped, applier_.stopped_at()))
+    limits.waits_at = std::min(limits.waits_at, applier_.stopped_at());
+  applier_.set_limits(limits);
 }
 
 /// L10: a failed machine is retried. If it cannot be, and no node is left to supply a snapshot, the program must act.
@@ -642,10 +673,33 @@ std::optional<position> log_core::stored_position() const noexcept {
 }
 
 std::optional<stored_state> log_core::held_files() const {
-  if (!holds_files_ || state() != machine_state::complete || !log_.is_settled() || applier_.uses_snapshot(log_))
-    return std::nullopt;
-  if (setup_.has_machine && applied() > 0 && !log_.usable_snapshot()) return std::nullopt;
-  return log_.stored();
+  if (!holds_files_ || !log_.is_settled() || applier_.uses_snapshot(log_)) return std::nullopt;
+  if (state() != machine_state::complete && !is_poisoned()) return std::nullopt;
+  const bool needs_snapshot =
+      setup_.has_machine && applied() > 0 && (!is_poisoned() || log_.stored().intact_from() > 1);
+  if (needs_snapshot && !log_.usable_snapshot()) return std::nullopt;
+  // A recovery ends a streamed snapshot.
+  if (log_.stored().is_streamed && is_poisoned() && !applier_.is_resting()) return std::nullopt;
+  stored_state held = log_.stored();
+  held.snapshot = log_.usable_snapshot();
+  return held;
+}
+
+/// Whether the state machine has stopped at an entry, and no replica is better off. Its state before that entry is then
+/// the best source of a backup. Otherwise its own data may be at fault.
+bool log_core::is_poisoned() const {
+  return applier_.stopped_at() != 0 && !is_wrong() && !ending_ && follower_.checked_in() != 0 && peers_.knows_all() &&
+         peers_.complete_others(chain_) == 0 && log_.end().index + 1 >= follower_.bounds().first;
+}
+
+/// Returns why it is useless for a backup to wait for the files.
+std::optional<std::string> log_core::backup_obstacle() const {
+  if (!compaction_.problem().empty()) return own_.state == machine_state::complete ? problem() : compaction_.problem();
+  if (own_.state == machine_state::complete) return std::nullopt;
+  if (!is_poisoned() || !log_.problem().empty()) return problem();
+  if (!applier_.cannot_recover() || held_files()) return std::nullopt;
+  return applier_.cause() + ", and does not recover. Restart this node with log_config::pause_at set to " +
+         std::to_string(applier_.stopped_at());
 }
 
 machine_state log_core::state() const noexcept {
@@ -698,6 +752,7 @@ machine_report log_core::own_report() const {
   own.term = leadership_.report();
   if (may_donate() && !log_.is_erasing_snapshot()) own.offers = tag_of(log_.usable_snapshot());
   if (log_.stored().partial) own.receives = tag_of(log_.stored().partial->of);
+  own.skips = skips_.report(applier_, log_, own.checked_in);
   applier_.describe(own);
   initial_.describe(own);
   witnesses_.describe(own);

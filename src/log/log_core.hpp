@@ -26,6 +26,8 @@
 #include "log/read/change_watch.hpp"
 #include "log/read/entry_reads.hpp"
 #include "log/read/follower.hpp"
+#include "log/skip/known_skips.hpp"
+#include "log/skip/skip_call.hpp"
 #include "log/status_change.hpp"
 #include "log/transfer/donor.hpp"
 #include "log/transfer/gap_repair.hpp"
@@ -68,6 +70,9 @@ public:
     snapshots_.add(request, make_step(given));
     mark_all_changed();
   }
+  /// `members`: the other nodes that can host a replica.
+  void skip(ticket request, std::uint64_t index, const std::vector<known_node>& members,
+            std::optional<time_point> deadline, const log_context& given);
   /// Somebody has called `try_barrier` since the last flush.
   void barrier_tried(time_point now) noexcept { pace_.note_caller(now); }
   /// The call gets no answer.
@@ -186,6 +191,9 @@ private:
     return !is_wrong() && !digests_.is_contested() && applier_.outvoted_at() == 0;
   }
   void tend_copy(const log_step& step);
+  void tend_skips(const log_step& step);
+  [[nodiscard]] bool is_poisoned() const;
+  [[nodiscard]] std::optional<std::string> backup_obstacle() const;
   void tend_failure(const log_step& step);
   void watch_blockage(const log_step& step);
   void catch_up(const machine_report& own, const log_step& step);
@@ -240,6 +248,8 @@ private:
   follower follower_;
   adoption adoption_;
   applier applier_;
+  known_skips skips_;
+  skip_call skip_call_;
   apply_lag lag_;
   apply_pace pace_;
   machine_fitness fitness_;

@@ -33,8 +33,22 @@ struct chain_facts {
   std::size_t replicas_min = 1;
   bool waits_for_disks = false;
   std::size_t replicas_wanted = 1;
-  bool is_resigned = false;      ///< the node is about to leave, and must not lead
-  bool can_change_view = false;  ///< otherwise the epoch is fixed
+  bool is_resigned = false;         ///< the node is about to leave, and must not lead
+  bool can_change_view = false;     ///< otherwise the epoch is fixed
+  std::vector<node_id> standby{};   ///< the voters and learners of that view
+  std::vector<node_id> kept_out{};  ///< see `view::kept_out`
+
+  /// Takes all that the view decides.
+  void follow(const view& in_force) {
+    epoch = in_force.epoch;
+    replicas = in_force.replicas;
+    waits_for_disks = in_force.storage != storage_mode::memory;
+    kept_out = in_force.kept_out;
+    standby.clear();
+    for (const auto* const list : {&in_force.voters, &in_force.learners}) {
+      for (const member& each : *list) standby.push_back(each.id.node);
+    }
+  }
 };
 
 /// Receives the effects. The driver answers each one of the first group exactly once, in a later step.
@@ -59,6 +73,7 @@ public:
   virtual void trimmed(ticket request, std::error_code error) = 0;
   virtual void barrier_passed(ticket request, std::error_code error, std::uint64_t index) = 0;
   virtual void entries_read(ticket request, std::error_code error, std::vector<committed_entry> entries) = 0;
+  virtual void skip_ended(ticket request, std::error_code error, std::string problem) = 0;
   virtual void report(log_level level, const std::string& text) = 0;
 
 protected:

@@ -73,6 +73,15 @@ enum class log_mutation : std::uint8_t {
   barrier_ignores_adopter,  ///< L12: barriers pass on an empty log while another node adopts
   takes_missing_history,    ///< L7: a state machine that has lost its history id is checked only by its index
   term_outruns_epoch,       ///< L11: a term begins in the epoch of the one before
+  skip_needs_no_hold,       ///< L14: a report from before the hold counts as a confirmation
+  skip_ignores_silence,     ///< L14: a node that does not answer counts as one that has not applied the entry
+  skip_ignores_open_call,   ///< L14: a node confirms a hold during a call with that entry
+  restart_forgets_skips,    ///< L14: a node does not read its record of the skips
+  applied_skip_serves,      ///< L14: a node that has applied a skipped entry continues
+  donor_ignores_skips,      ///< L14: a node that does not know of a skip gets a snapshot from after it
+  hold_never_ends,          ///< L14: only the node that has begun a hold releases it
+  forgets_fatal_entry,      ///< L10: a start does not read where the last process has ended
+  stream_outlasts_start,    ///< L6: a node that restarts offers its streamed snapshot
   setting_adopts_any,       ///< L12: `log_config::adopt` also takes an empty database, or one with a marker
 };
 

@@ -81,7 +81,7 @@ void core::receive(const connection& from, const bytes& frame, const step_contex
     if (!link->open()) return welcomed(*link, from.certified, frame, step);
   } else if (links_.heard(from.number, step.now) == nullptr) {
     upkeep_.note_change();
-    if (callers_.has(from.number)) return callers_.receive(from.number, frame, attached_.is_attached(), step);
+    if (callers_.has(from.number)) return callers_.receive(from.number, frame, attached_.absence(), step);
     return greet(from, frame, step);
   }
   const auto header = decode_header(frame);
@@ -536,7 +536,7 @@ void core::flush(const step_context& given, bool keeps_writes) {
   watches_.flush(branches(), reading);
   links_.note_flush();
   attached_.poll(ledger_, step);
-  if (!attached_.is_attached()) callers_.refuse_open(step);
+  if (const auto absence = attached_.absence()) callers_.refuse_open(*absence, step);
   reads_.confirm_epoch(authority_, step);
   // A learner proposes no view, and the tail promotes only one that it reaches.
   if (place_.take_outdated_listing()) give_up_place(step);

@@ -22,7 +22,8 @@ artillery_test(log_scenario_tests TIER system
 set(mutated_cores artillery_mutated_node_core artillery_mutated_chains_core)
 artillery_test(life_cycle_tests TIER system SOURCES life_cycle_mutants_test.cpp life_cycle_scenarios_test.cpp
   LINKS ${mutated_cores} artillery_sim_chains)
-artillery_test(log_mutants TIER system SOURCES log_mutants_test.cpp LINKS artillery_mutated_log_core artillery_sim_nodes)
+artillery_test(log_mutants TIER system SOURCES log_mutants_test.cpp log_skip_test.cpp
+  LINKS artillery_mutated_log_core artillery_sim_nodes)
 artillery_test(explore_life_cycle TIER long SOURCES explore_leaves_test.cpp explore_recoveries_test.cpp
   LINKS ${mutated_cores} artillery_chains)
 artillery_test(watch_failover_tests TIER long SOURCES watch_failover_test.cpp LINKS artillery_sim_chain)

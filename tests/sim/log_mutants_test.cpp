@@ -156,7 +156,7 @@ void interrupt_load(log_scene& scene, const std::function<void(sim::hashed_state
 }
 
 void set_to_load_atomically(sim::machine& each) {
-  each.log.loads_atomically = each.log.stores_history = true;
+  each.log.make_database();
 }
 
 void give_other_history(sim::hashed_state& database) {

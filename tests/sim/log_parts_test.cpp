@@ -45,6 +45,7 @@ struct noted_effects : log_effects {
     errors[request] = error;
   }
   void entries_read(ticket /*request*/, std::error_code /*error*/, std::vector<committed_entry> /*entries*/) override {}
+  void skip_ended(ticket /*request*/, std::error_code /*error*/, std::string /*problem*/) override {}
   void report(log_level /*level*/, const std::string& /*text*/) override {}
   virtual ~noted_effects() = default;
 

@@ -62,7 +62,7 @@ artillery_world(nodes
     log/log_leaders.cpp
     log/flush_check.cpp log/follower_checks.cpp log/log_checks.cpp log/log_process.cpp log/log_users.cpp log/log_workers.cpp log/log_year.cpp
     log/adoption_story.cpp log/copy_checks.cpp log/log_operator.cpp log/transfer_trial.cpp
-    log/digest_trial.cpp log/slow_digests.cpp
+    log/digest_trial.cpp log/hashing_database.cpp log/poison_trial.cpp log/slow_digests.cpp
   LINKS artillery_node artillery_sim_chain artillery_sim_discovery artillery_sim_membership)
 
 artillery_world(chains

@@ -31,6 +31,7 @@ add_library(artillery_command STATIC
   commands/config.cpp
   commands/discover.cpp
   commands/drain.cpp
+  commands/log.cpp
   commands/recover.cpp
   commands/event.cpp
   commands/forget.cpp

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <filesystem>
 #include <initializer_list>
@@ -35,6 +36,8 @@ public:
   /// `immutable` extensions, such as ".sst", become hard links where that is possible. Others become reflinks, or
   /// copies with the same holes. The library calls fsync later.
   /// Copying a file that your engine has open ends the process's POSIX locks on it.
+  /// If `load` would fill more than half of the free space with a copy, it gets hard links to the snapshot's files, and
+  /// the library gives up that snapshot.
   void copy_directory(const std::filesystem::path& from, const std::filesystem::path& to,
                       std::initializer_list<std::string_view> immutable = {});
 
@@ -43,9 +46,31 @@ protected:
   snapshot_context(const snapshot_context&) = default;
   snapshot_context& operator=(const snapshot_context&) = default;
   ~snapshot_context() = default;
+
+private:
+  /// Whether `copy_directory` may link this file, although its copy will change.
+  [[nodiscard]] virtual bool gives_away(const std::filesystem::path& /*file*/) { return false; }
 };
 
-/// The argument of `disk_state_machine::save`. Call at most one of the two functions below.
+/// A file of a snapshot that the engine supplies on demand, so that it takes no disk space: see `save_context::stream`.
+/// The log calls one function at a time, on threads of its own, while other threads may run `apply`, `sync` and
+/// `digest`. Do not take `lock_for_reading`: the log destroys this object before `close`, and before the next `save`.
+class streamed_file {
+public:
+  streamed_file() = default;
+  streamed_file(const streamed_file&) = delete;
+  streamed_file& operator=(const streamed_file&) = delete;
+  /// Release here what has kept the content unchanged, such as a read transaction.
+  virtual ~streamed_file() = default;
+
+  /// Returns the size in bytes. It is called once, when `save` has returned.
+  [[nodiscard]] virtual std::uint64_t size() = 0;
+  /// Fills `into` with the bytes from `offset` on, and returns their number. No call reaches beyond `size`. The log
+  /// reads the file several times, mostly in order, and must always get the same bytes. Throw if that is impossible.
+  [[nodiscard]] virtual std::size_t read(std::uint64_t offset, std::span<std::byte> into) = 0;
+};
+
+/// The argument of `disk_state_machine::save`. `close_database` excludes its other two functions.
 class save_context : public snapshot_context {
 public:
   /// Lets `apply`, `sync` and `digest` run again, on other threads, while `save` continues. Call this once you hold a
@@ -54,6 +79,10 @@ public:
   /// For an engine that can be copied only while it is closed. Waits for reads and for a running digest, and calls
   /// `sync` and `close`. The library calls `open` when `save` has ended. New reads wait until then.
   virtual void close_database() = 0;
+  /// Adds a file to the snapshot without a copy on this node's disk. `load` finds it as an ordinary file with this
+  /// name, which must not contain a slash. The log keeps `content` after `save` has returned, until the transfers and
+  /// backups of this snapshot have ended. That can take hours, during which this node applies entries.
+  virtual void stream(std::string_view name, std::unique_ptr<streamed_file> content);
 
 protected:
   save_context() = default;
@@ -119,8 +148,9 @@ public:
   /// Closes the database, and discards unfinished work. Also called after an `open` that has thrown.
   virtual void close() = 0;
   /// Applies the entries and stores `marker`, **in one atomic write**. It need not sync. Adds one result for each entry
-  /// to `results`. `entries` may be empty. The outcome must depend only on the state and the entries: not on the time,
-  /// on chance, or on how they are grouped. Report a bad entry in its result; throw only if the database fails.
+  /// to `results`. `entries` may be empty, and omits skipped ones. The outcome must depend only on the state and the
+  /// entries: not on the time, on chance, or on how they are grouped. Report a bad entry in its result; throw only if
+  /// the database fails.
   virtual void apply(std::span<const committed_entry> entries, std::string_view marker,
                      std::vector<bytes>& results) = 0;
   /// Makes all earlier calls of `apply` durable. A power cut may lose later ones, but only the newest.
@@ -142,8 +172,9 @@ public:
   /// Return true if some valid entries cannot share a transaction. Each call of `apply` then gets at most one entry.
   [[nodiscard]] virtual bool commits_each_entry() const { return false; }
   /// Returns about how many bytes of disk space `save` would need now, or 0 if that is unknown. The log warns if they
-  /// are not free. The default is the size of all files in `directory`: override it if `save` makes hard links, or if
-  /// there is no directory. Called every few seconds like one of your own reads, with `lock_for_reading` already taken.
+  /// are not free. The default is the size of all files in `directory`: override it if `save` streams or makes hard
+  /// links, or if there is no directory. Called every few seconds like one of your own reads, with `lock_for_reading`
+  /// already taken.
   [[nodiscard]] virtual std::uint64_t space_for_save() const;
 
   /// Keeps the database open while you read it, on any thread. Take it after the barrier. While you hold it, do not

@@ -48,6 +48,9 @@ struct log_config {
   /// With entries, such a database is refused. It has no effect on any other database, so it can stay set. A
   /// `state_machine` needs `has_unreplicated_data` for it.
   bool adopt = false;
+  /// The state machine gets no entry from this index on, and then counts as failed. That ends when the entry at which
+  /// it has stopped is skipped: see `replicated_log::async_skip`. 1 starts a node without applying; 0 means no pause.
+  std::uint64_t pause_at = 0;
 
   /// Returns what is wrong, or an empty text.
   [[nodiscard]] std::string validate() const;
@@ -123,6 +126,8 @@ struct log_status {
   bool lacks_donor = false;
   /// Why no snapshot could replace this node's database, with the remedy; empty if one can.
   std::string load_obstacle{};
+  std::uint64_t stopped_at = 0;          ///< the entry at which its state machine has failed or is paused; 0: none
+  std::vector<std::uint64_t> skipped{};  ///< the entries that no state machine applies, in ascending order
 };
 
 /// Returns the name of an enumerator.

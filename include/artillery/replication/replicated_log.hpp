@@ -1,10 +1,12 @@
 #pragma once
 
 #include <asio/any_io_executor.hpp>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -30,6 +32,7 @@ class log_driver;
 using submit_signature = void(std::error_code, submit_result);
 using index_signature = void(std::error_code, std::uint64_t);
 using log_status_signature = void(std::error_code, log_status);
+using skip_signature = void(std::error_code, std::string);
 using entries_signature = void(std::error_code, std::vector<committed_entry>);
 /// @}
 
@@ -240,6 +243,28 @@ public:
     return start<index_signature>(&start_snapshot, std::forward<Token>(token));
   }
 
+  /// Discards an entry that no state machine can apply. All state machines then continue after it, also after restarts
+  /// and restores. **Its submitter may have been told that it is committed.** `async_read` still returns it.
+  /// The entry must be the `log_status::stopped_at` of some node. Each node that may hold a copy must confirm that it
+  /// has not applied the entry. Call this at a replica. It takes at least 2 s, and is idempotent.
+  /// Completes: when the decision is committed. A state machine that cannot recover continues after its next start.
+  /// Signature: void(std::error_code, std::string), with the cause and the remedy of an error.
+  /// Errors: `errc::outcome_unknown` (repeat the call). After all others, nothing was skipped: `errc::invalid_argument`
+  /// (a node has applied the entry, or none has stopped at it), `errc::future_version` (there is no such entry),
+  /// `errc::timed_out` (a node is silent), `errc::unsupported_version` (a node runs release 0.5 or earlier),
+  /// `errc::not_serving` (this node is no replica), `errc::too_large` (256 entries are skipped already),
+  /// `errc::already_running`, `errc::disk_full`, `errc::not_running`.
+  /// Cancellation: all types. The entry may still be skipped.
+  template <class Token>
+  auto async_skip(std::uint64_t index, duration timeout, Token&& token) {
+    return start<skip_signature>(&start_skip, std::forward<Token>(token), index, timeout);
+  }
+  /// Overload with a time limit of 30 s.
+  template <class Token>
+  auto async_skip(std::uint64_t index, Token&& token) {
+    return async_skip(index, std::chrono::seconds{30}, std::forward<Token>(token));
+  }
+
   /// Returns a snapshot of this node's log, and what it knows of the machines of the other replicas.
   [[nodiscard]] log_status status() const;
   /// Waits without a time limit until the status differs from `known` in `state`, `problem`, `term` or `leader`, or in
@@ -277,6 +302,8 @@ private:
                                  detail::completion<index_signature> done);
   static void start_barrier(const driver& self, duration timeout, detail::completion<index_signature> done);
   static void start_snapshot(const driver& self, detail::completion<index_signature> done);
+  static void start_skip(const driver& self, std::uint64_t index, duration timeout,
+                         detail::completion<skip_signature> done);
   static void start_read(const driver& self, std::uint64_t from, std::size_t bytes_max,
                          detail::completion<entries_signature> done);
   static void start_wait_status(const driver& self, log_status known, detail::completion<log_status_signature> done);

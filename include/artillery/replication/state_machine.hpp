@@ -159,6 +159,10 @@ public:
   /// after an exception has left the index unknown.
   [[nodiscard]] virtual std::optional<bool> has_unreplicated_data() { return std::nullopt; }
 
+  /// Called in place of `apply` for an entry that an operator has skipped. It must only advance `last_applied`. The
+  /// default passes an empty entry with this index to `apply`, so override it if that would change the state, or throw.
+  virtual void pass_skipped_entry(std::uint64_t index);
+
 protected:
   state_machine() = default;
   state_machine(const state_machine&) = default;

@@ -18,7 +18,7 @@ void dispatcher::handle(const control::message& request, const reply_handler& do
         "query, answer, watch, get, put, cas, del, txn, read, scan, count, del_range, changes, lock, put_stream, "
         "get_stream, limits, backup, chain, drain, authority, key, group_event, state_write, state_get, state_list, "
         "state_watch, state_write_ttl, wait_synced, chain_restore, resize, wait_settled, "
-        "state_maps, owners, owners_watch, reload and monitor"};
+        "state_maps, owners, owners_watch, log_entry, log_skip, reload and monitor"};
   } catch (const bad_field& wrong) {
     done(control::error_reply(control::bad_request, wrong.what()), std::nullopt);
   }

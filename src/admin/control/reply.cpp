@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "admin/text/printable.hpp"
 #include "artillery/error.hpp"
 
 namespace artillery::admin::control {
@@ -15,7 +16,7 @@ struct known_error {
   std::string_view word;
 };
 
-constexpr std::array<known_error, 52> known_errors{{
+constexpr std::array<known_error, 53> known_errors{{
     {errc::invalid_configuration, "invalid_configuration"},
     {errc::invalid_argument, "invalid_argument"},
     {errc::too_large, "too_large"},
@@ -65,6 +66,7 @@ constexpr std::array<known_error, 52> known_errors{{
     {errc::too_many_watches, "too_many_watches"},
     {errc::cross_slot, "cross_slot"},
     {errc::table_mismatch, "table_mismatch"},
+    {errc::machine_failed, "machine_failed"},
     {errc::receiver_full, "receiver_full"},
     {errc::member_unreachable, "member_unreachable"},
     {errc::too_many_links, "too_many_links"},
@@ -85,6 +87,10 @@ nlohmann::json error_reply(std::string_view code, const std::string& message) {
 
 nlohmann::json error_reply(const std::error_code& error) {
   return error_reply(word_for(error), error.message());
+}
+
+nlohmann::json explained_refusal(const std::error_code& error, const std::string& problem) {
+  return problem.empty() ? error_reply(error) : error_reply(word_for(error), printable(problem));
 }
 
 }  // namespace artillery::admin::control

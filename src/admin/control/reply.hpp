@@ -10,6 +10,8 @@ namespace artillery::admin::control {
 /// An error reply: `{"ok": false, "error": {"code", "message"}}`. `code` is stable.
 [[nodiscard]] nlohmann::json error_reply(std::string_view code, const std::string& message);
 [[nodiscard]] nlohmann::json error_reply(const std::error_code& error);
+/// Likewise, with `problem` as the message, unless that is empty.
+[[nodiscard]] nlohmann::json explained_refusal(const std::error_code& error, const std::string& problem);
 
 // Error codes that the library does not have.
 inline constexpr std::string_view bad_request = "bad_request";

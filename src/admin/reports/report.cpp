@@ -187,6 +187,8 @@ json log_report(const std::optional<artillery::replication::log_status>& log) {
           {"disk_bytes", log->disk_bytes},
           {"snapshot_bytes_left", log->snapshot_bytes_left},
           {"diverged_at", log->diverged_at},
+          {"stopped_at", log->stopped_at},
+          {"skipped", log->skipped},
           {"problem", log->problem},
           {"others", std::move(others)}};
 }

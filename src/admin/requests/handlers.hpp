@@ -42,6 +42,8 @@ void add_object_handlers(dispatcher& to, served_node& node, std::size_t value_si
 void add_chain_handlers(dispatcher& to, served_node& node);
 /// Requests that drain a node or recover the cluster.
 void add_life_cycle_handlers(dispatcher& to, served_node& node);
+/// Requests that show or skip an entry of the replicated log.
+void add_log_handlers(dispatcher& to, served_node& node);
 /// Requests for a table of chains.
 void add_table_handlers(dispatcher& to, served_node& node);
 /// Begins the chain of the request's member `chain` again.

@@ -19,13 +19,8 @@ namespace {
 
 using artillery::chains::host_status;
 using artillery::membership::member;
+using control::explained_refusal;
 using nlohmann::json;
-
-json explained_refusal(std::error_code error, const std::string& problem) {
-  json refusal = control::error_reply(error);
-  if (!problem.empty()) refusal["error"]["message"] = printable(problem);
-  return refusal;
-}
 
 /// The members, and the nodes of the table that membership has forgotten. An agent that has lost its directory returns
 /// under the same name, so its former node is left out as soon as it holds nothing.

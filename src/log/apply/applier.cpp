@@ -26,6 +26,12 @@ constexpr const char* unchecked_data_advice =
     ". Its data cannot be checked, so no snapshot replaces it. It continues if it recovers at a retry. "
     "Otherwise remove the cause or move its data away, and restart this node";
 
+std::string skip_advice(std::uint64_t entry) {
+  const std::string index = std::to_string(entry);
+  return ". To discard the entry instead, check it with `artillery log show " + index +
+         "`, and run `artillery log skip " + index + " --yes` (replicated_log::async_skip)";
+}
+
 std::string at_entries(const entry_range& failed) {
   if (failed.first == failed.last) return "at entry " + std::to_string(failed.first);
   return "at one of the entries " + std::to_string(failed.first) + " to " + std::to_string(failed.last);
@@ -34,6 +40,8 @@ std::string at_entries(const entry_range& failed) {
 }  // namespace
 
 void applier::flush(local_log& log, const log_step& step, const digest_demand& demand) {
+  if (log.is_open()) crashes_.start(log.stored().suspects, step);
+  if (!pause_setting_) pause_setting_ = step.setup.config.pause_at;
   if (!running_ && !log.is_being_replaced() && !unchecked_position()) begin_next(log, demand, step);
   if (hashing_ && running_ != machine_job::kind::digest) hashing_->supervise(!takes_calls() || should_load(log), step);
   if (!running_ || is_stalled()) return;
@@ -44,6 +52,47 @@ void applier::flush(local_log& log, const log_step& step, const digest_demand& d
            ", and does not count until its call returns. " +
            "If it hangs, restart this node. If it needs so long, raise " +
            (applies ? "apply_timeout" : "snapshot_timeout");
+}
+
+void applier::set_limits(const entry_limits& next) {
+  applied_elsewhere_ = next.applied_elsewhere;
+  // Only a machine that has recovered can confirm a hold, or supply a backup.
+  if (next.waits_at < std::exchange(waits_at_, next.waits_at)) retry_.hurry();
+  if (std::ranges::equal(skipped_, next.skipped)) return;
+  skipped_.assign(next.skipped.begin(), next.skipped.end());
+  if (!is_skipped(stopped_at())) return;
+  pause_setting_ = 0;
+  retry_.hurry();
+  failure_ = cause_ + ". That entry is skipped now. If this state lasts, restart the nodes: the entries are kept";
+}
+
+bool applier::is_skipped(std::uint64_t index) const noexcept {
+  return std::ranges::binary_search(skipped_, index);
+}
+
+std::uint64_t applier::pauses_at() const noexcept {
+  const std::uint64_t asked = pause_setting_.value_or(0);
+  const std::uint64_t fatal = crashes_.fatal_entry();
+  const bool is_excused = applied_elsewhere_ >= fatal && crashes_.may_be_innocent();
+  const bool is_fatal = fatal > applied_ && !is_excused && !is_skipped(fatal);
+  return std::min(asked == 0 || is_skipped(asked) ? UINT64_MAX : asked, is_fatal ? fatal : UINT64_MAX);
+}
+
+void applier::pause(const log_step& step) {
+  stopped_at_ = applied_ + 1;
+  retry_.pause_before(stopped_at_, step.now);
+  const bool is_fatal = stopped_at_ == crashes_.fatal_entry();
+  cause_ = "the state machine is paused before entry " + std::to_string(stopped_at_) +
+           (is_fatal ? ", since this node's process has ended twice while applying it" : " by log_config::pause_at");
+  failure_ = cause_ +
+             (is_fatal ? ". To try it again, remove the cause or correct the program, and restart the nodes"
+                       : ". To continue, restart this node without that setting") +
+             skip_advice(stopped_at_);
+}
+
+std::uint64_t applier::may_have() const noexcept {
+  if (!is_state_known_ && phase_ != phase::lacking) return UINT64_MAX;
+  return std::max({applied_, running_to(), unsure_to_});
 }
 
 void applier::run(machine_job job, const log_step& step) {
@@ -80,8 +129,11 @@ void applier::begin_next(local_log& log, const digest_demand& demand, const log_
   if (!takes_calls()) return;
   // The machine has loaded the snapshot, or has passed it.
   if (log.stored().must_load && log.is_settled()) log.change(disk::mark_loaded{true, std::exchange(linked_bytes_, 0)});
+  // After a crash, only the snapshot's index shows that this load has ended.
+  if (log.stored().must_load && has_taken_snapshot_) return;
   if (is_retrying()) return continue_retry(log, step);
   if (wants_digest(log, demand, step)) return begin_digest(step);
+  if (applied_ + 1 >= pauses_at() && applied_ < log.end().index) return pause(step);
   apply_next(log, demand.meets_at > applied_ ? std::min(demand.applies_to, demand.meets_at) : demand.applies_to, step);
 }
 
@@ -91,10 +143,12 @@ void applier::load(const local_log& log, const log_step& step) {
   is_load_deferred_ = false;
   is_state_known_ = true;
   ready_.clear();
+  const position checked = history_ && !unchecked_position() ? history_->position_at(applied_) : position{};
   run({.what = machine_job::kind::load_snapshot,
        .at = log.stored().snapshot.value().at,
        .verified_stamp = log.stored().verified_stamp,
-       .checked = history_ && !unchecked_position() ? history_->position_at(applied_) : position{}},
+       .checked = checked,
+       .is_check_doubtful = checked == doubtful_},
       step);
 }
 
@@ -102,6 +156,7 @@ void applier::retry(local_log& log, const log_step& step) {
   if (phase_ != phase::failed || outvoted_at_ != 0 || running_ || uses_snapshot(log) || !log.is_settled()) return;
   if (hashing_ && !mutant(log_mutation::repairs_during_digest)) return;
   if ((half_loaded_ && half_loaded_ != log.stored().snapshot) || !retry_.is_due(step)) return;
+  if (log.stored().is_streamed) return log.change(disk::erase_snapshot{});  // a recovery closes the database
   retry_.begin(step.now);
   if (!half_loaded_) return run({machine_job::kind::recover}, step);
   log.trust_snapshot();
@@ -111,7 +166,7 @@ void applier::retry(local_log& log, const log_step& step) {
 /// The digest is the last call of an attempt.
 void applier::continue_retry(const local_log& log, const log_step& step) {
   if (applied_ < retry_.goal()) return apply_next(log, retry_.goal(), step);
-  begin_digest(step);
+  if (!hashing_) begin_digest(step);
 }
 
 std::optional<position> applier::unchecked_position() const noexcept {
@@ -193,7 +248,7 @@ void applier::apply_next(const local_log& log, std::uint64_t last, const log_ste
   if (is_history_checked_ && applied_ == end.index && end.epoch != 0 &&
       store_history({end.log, end.epoch, end.index}, step))
     return;
-  if (applied_ >= log.applicable()) return;
+  if (applied_ >= log.applicable() || applied_ + 1 >= first_withheld()) return;
   if (ready_.empty()) prepare(log.in_memory(applied_ + 1, step.setup.piece_size()), log);
   if (ready_.empty()) {
     if (reading_ == 0 && step.is_due(reads_at_)) reading_ = step.run(disk::read{applied_ + 1, step.setup.piece_size()});
@@ -201,11 +256,17 @@ void applier::apply_next(const local_log& log, std::uint64_t last, const log_ste
   }
   if (store_history({end.log, ready_epoch_, applied_ + 1, epoch_}, step)) return;
   const std::uint64_t interval = step.setup.config.digest_interval;
-  const auto count = std::min<std::uint64_t>({ready_.size(), credit_.at_once(), retry_.group_max(applied_ + 1),
-                                              interval - applied_ % interval, last - applied_});
+  const std::uint64_t next = applied_ + 1;
+  const auto skipped = std::ranges::lower_bound(skipped_, next);
+  const std::uint64_t before_skip = skipped == skipped_.end() ? UINT64_MAX : *skipped - next;
+  const auto count = std::min<std::uint64_t>({ready_.size(), credit_.at_once(), retry_.group_max(next),
+                                              crashes_.group_max(next), interval - applied_ % interval, last - applied_,
+                                              first_withheld() - next, std::max<std::uint64_t>(before_skip, 1)});
   const auto rest = ready_.begin() + static_cast<std::ptrdiff_t>(count);
   machine_job job{machine_job::kind::apply, {std::make_move_iterator(ready_.begin()), std::make_move_iterator(rest)}};
   ready_.erase(ready_.begin(), rest);
+  job.skips = before_skip == 0;
+  job.trace = crashes_.trace_of({next, applied_ + count}, step.setup);
   run(std::move(job), step);
 }
 
@@ -305,7 +366,7 @@ void applier::end_call(const machine_result& result, local_log& log, const log_s
   if (result.of == machine_job::kind::store_history) return record_identity(applied_ + 1, log, step);
   if (works() && result.last_applied != applied_)
     return fail({.problem = "last_applied returns " + std::to_string(result.last_applied)}, log, step.now);
-  if (result.of == machine_job::kind::load_snapshot) note_load(result.last_applied, log, step);
+  if (result.of == machine_job::kind::load_snapshot) note_load(result, log, step);
   if (phase_ == phase::loading && result.has_recovered) return defer_load(result);
   note_state(result);
   // The sync has made an id durable. A version of the program without ids may lose it.
@@ -336,13 +397,14 @@ void applier::note_state(const machine_result& result) {
   history_ = result.history;
   linked_bytes_ = result.linked_bytes;
   is_state_known_ = true;
+  unsure_to_ = 0;
   phase_ = phase::working;
   applied_ = result.last_applied;
   synced_ = result.is_durable ? std::optional{applied_} : std::nullopt;
 }
 
 void applier::note_digest(std::uint64_t index, const machine_result& result) {
-  if (is_retrying()) {
+  if (is_retrying() && index >= retry_.goal()) {  // an earlier one may have begun before a pause
     failure_.clear();
     retry_.succeed();
   }
@@ -354,15 +416,19 @@ void applier::note_digest(std::uint64_t index, const machine_result& result) {
   if (result.digest) digests_.push_back({index, *result.digest});
 }
 
-void applier::note_load(std::uint64_t index, local_log& log, const log_step& step) {
+void applier::note_load(const machine_result& result, local_log& log, const log_step& step) {
   ++snapshots_loaded_;
+  has_taken_snapshot_ = result.has_taken_snapshot;
+  if (has_taken_snapshot_) log.distrust_snapshot();
+  if (!result.problem.empty()) step.out.report(log_level::warning, result.problem);
   epoch_ = log.stored().snapshot.value_or(snapshot_info{}).at.epoch;
   half_loaded_.reset();
   if (!is_retrying()) failure_.clear();
   digests_.clear();
   digested_at_.reset();
   if (std::exchange(outvoted_at_, 0) != 0) log.change(disk::set_verdict{});
-  step.out.report(log_level::info, "the state machine has loaded a snapshot of entry " + std::to_string(index));
+  step.out.report(log_level::info,
+                  "the state machine has loaded a snapshot of entry " + std::to_string(result.last_applied));
 }
 
 void applier::fail(const machine_result& result, local_log& log, time_point now) {
@@ -375,6 +441,8 @@ void applier::fail(const machine_result& result, local_log& log, time_point now)
   }
   const bool applies = result.of == machine_job::kind::apply;
   const entry_range failed{applied_ + 1, applied_ + std::max<std::size_t>(given_, 1)};
+  if (applies) stopped_at_ = given_ == 1 ? failed.first : 0;
+  if (applies && synced_) unsure_to_ = failed.last;  // it may have thrown after its commit
   if (applies && given_ > 1)
     retry_.note_failed_group(failed, now);
   else
@@ -403,9 +471,12 @@ void applier::fail(const machine_result& result, local_log& log, time_point now)
   refuses_snapshots_ = result.refuses_snapshots;
   failure_ = cause_ + (recovers && !cause_.ends_with(result.problem) ? "; then " + result.problem : "") +
              (has_unchecked_data() ? unchecked_data_advice : failed_machine_advice);
+  if (stopped_at() != 0 && !is_skipped(stopped_at_)) failure_ += skip_advice(stopped_at_);
 }
 
 std::uint64_t applier::lacks_snapshot(const log_step& step) const noexcept {
+  // An entry that ends only this node's process shows a fault of its state.
+  if (is_resting() && stopped_at_ == crashes_.fatal_entry() && applied_elsewhere_ >= stopped_at_) return stopped_at_;
   if ((phase_ != phase::lacking && !has_failed()) || is_retrying() || !step.is_due(returns_at_)) return 0;
   const bool may_recover = phase_ == phase::failed && !retry_.is_refused() && outvoted_at_ == 0;
   if (may_recover && !mutant(log_mutation::fault_takes_snapshot) && !step.is_due(fails_since_ + recovery_time_max))
@@ -438,6 +509,8 @@ void applier::describe(log_status& into) const {
   into.snapshots_written = snapshots_written_;
   into.snapshots_loaded = snapshots_loaded_;
   into.lacks_checks = lacks_checks_;
+  into.stopped_at = stopped_at();
+  into.skipped = skipped_;
 }
 
 }  // namespace artillery::replication::machines

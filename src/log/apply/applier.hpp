@@ -3,9 +3,11 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
+#include "log/apply/crash_watch.hpp"
 #include "log/apply/machine_retry.hpp"
 #include "log/apply/write_credit.hpp"
 #include "log/digest/digest_schedule.hpp"
@@ -15,16 +17,27 @@
 
 namespace artillery::replication::machines {
 
+/// L14: which entries the state machine may get.
+struct entry_limits {
+  std::span<const std::uint64_t> skipped{};  ///< in ascending order
+  std::uint64_t waits_at = UINT64_MAX;       ///< it gets no entry from this one on
+  std::uint64_t applied_elsewhere = 0;       ///< newest entry of another node's state machine
+};
+
 /// Makes all calls of the machine (L2, L6, L10), and knows its state.
 class applier {
 public:
   /// Starts the machine, loads a snapshot, or applies the next entries.
   void flush(local_log& log, const log_step& step, const digest_demand& demand = {});
+  /// Call this before `flush` and `retry`.
+  void set_limits(const entry_limits& next);
+  /// The entries up to this one were waiting when this node started: see `crash_watch`.
+  void end_backlog(std::uint64_t newest) noexcept { crashes_.end_backlog(newest); }
   /// Begins an attempt to continue a failed machine without another node, if one is due.
   void retry(local_log& log, const log_step& step);
   void finished(const machine_result& result, local_log& log, const log_step& step);
   void on_read(ticket which, const disk_result& result, const local_log& log, time_point now);
-  // These two need `is_idle()`.
+  // These two need `is_idle()` or `is_resting()`.
   void sync(const log_step& step) { run({machine_job::kind::sync}, step); }
   void write_snapshot(const local_log& log, const log_step& step);
   /// That call lets others run beside it.
@@ -33,6 +46,8 @@ public:
   void note_progress(machine_job::kind of, time_point now) noexcept;
   /// L7: the chain has `unchecked_position()`, and that of the journal.
   void accept_history() noexcept { is_history_checked_ = true; }
+  /// L7: the chain could check only the index of `unchecked_position()`.
+  void doubt_history() noexcept { doubtful_ = unchecked_position(); }
   /// L7: whether the machine lacks the history id that this node has given to its own.
   [[nodiscard]] bool has_lost_history(const local_log& log) const noexcept;
   /// L8: stops the machine, also across restarts, until it starts empty and has loaded a snapshot of another node.
@@ -45,8 +60,25 @@ public:
   [[nodiscard]] bool works() const noexcept { return takes_calls() && !is_retrying(); }
   [[nodiscard]] bool has_failed() const noexcept { return phase_ == phase::failed || is_retrying(); }
   [[nodiscard]] bool is_retrying() const noexcept { return retry_.is_active(); }
+  /// Returns the entry at which it has failed or is paused; 0 if there is none, or it is one of several.
+  [[nodiscard]] std::uint64_t stopped_at() const noexcept {
+    return has_failed() && stopped_at_ > applied_ ? stopped_at_ : 0;
+  }
+  /// Whether it has a sound state just before that entry, and waits there.
+  [[nodiscard]] bool is_resting() const noexcept {
+    return stopped_at() == applied_ + 1 && stopped_at_ >= first_withheld() && takes_calls() && !running_ &&
+           is_history_checked_;
+  }
+  /// Whether only a snapshot or a restart can repair it.
+  [[nodiscard]] bool cannot_recover() const noexcept { return has_failed() && retry_.is_refused(); }
+  /// Returns the last entry of a running `apply`; otherwise 0.
+  [[nodiscard]] std::uint64_t running_to() const noexcept {
+    return running_ == machine_job::kind::apply ? applied_ + given_ : 0;
+  }
+  /// L14: returns the newest entry that it may have, or may have after a restart.
+  [[nodiscard]] std::uint64_t may_have() const noexcept;
   /// Whether it cannot recover from an error that a new process may not have.
-  [[nodiscard]] bool needs_restart() const noexcept { return has_failed() && retry_.is_refused() && is_system_error_; }
+  [[nodiscard]] bool needs_restart() const noexcept { return cannot_recover() && is_system_error_; }
   /// Returns where it has failed, and why.
   [[nodiscard]] const std::string& cause() const noexcept { return cause_; }
   /// Whether it has thrown before it named its index. It may then have entries that L7 could not check.
@@ -98,6 +130,10 @@ private:
   void run(machine_job job, const log_step& step);
   void begin_next(local_log& log, const digest_demand& demand, const log_step& step);
   void continue_retry(const local_log& log, const log_step& step);
+  [[nodiscard]] bool is_skipped(std::uint64_t index) const noexcept;
+  [[nodiscard]] std::uint64_t pauses_at() const noexcept;
+  [[nodiscard]] std::uint64_t first_withheld() const noexcept { return std::min(waits_at_, pauses_at()); }
+  void pause(const log_step& step);
   void load(const local_log& log, const log_step& step);
   void defer_load(const machine_result& found);
   void note_state(const machine_result& result);
@@ -113,7 +149,7 @@ private:
   void apply_next(const local_log& log, std::uint64_t last, const log_step& step);
   [[nodiscard]] bool store_history(const history_id& next, const log_step& step);
   void note_digest(std::uint64_t index, const machine_result& result);
-  void note_load(std::uint64_t index, local_log& log, const log_step& step);
+  void note_load(const machine_result& result, local_log& log, const log_step& step);
   void prepare(const std::vector<batch>& batches, const local_log& log);
   void fail(const machine_result& result, local_log& log, time_point now);
 
@@ -142,6 +178,8 @@ private:
 
   std::optional<history_id> history_;  // as the machine has it
   bool is_history_checked_ = false;
+  std::optional<position> doubtful_;
+  bool has_taken_snapshot_ = false;  // in the last load
   std::uint64_t outvoted_at_ = 0;
   bool was_emptied_ = false;  // since that verdict
 
@@ -152,6 +190,14 @@ private:
   digest_schedule schedule_;
   std::optional<digest_call> hashing_;
   std::optional<machine_result> late_failure_;  // of a digest or a snapshot; it waits for the call beside that one
+
+  std::vector<std::uint64_t> skipped_;
+  std::uint64_t waits_at_ = UINT64_MAX;
+  std::uint64_t applied_elsewhere_ = 0;
+  std::optional<std::uint64_t> pause_setting_;  // `log_config::pause_at`; 0 once it has ended
+  crash_watch crashes_;
+  std::uint64_t stopped_at_ = 0;
+  std::uint64_t unsure_to_ = 0;  // last entry of a call that has thrown, until the machine names its index
 
   machine_retry retry_;
   std::optional<snapshot_info> half_loaded_;  // only a load can repair the machine

@@ -48,6 +48,23 @@ log_ending missing_history(std::uint64_t index) {
   return refusal;
 }
 
+log_ending applied_skip(std::uint64_t index) {
+  return refuse_foreign("this node has applied entry " + std::to_string(index) +
+                        ", but an operator has skipped that entry while this node was away");
+}
+
+log_ending lost_skip(std::uint64_t index) {
+  return refuse_foreign("this node has skipped entry " + std::to_string(index) +
+                        ", but the chain was continued from a copy without that decision");
+}
+
+log_ending unidentified_database(const std::string& database) {
+  return {errc::foreign_data,
+          database +
+              " needs a snapshot, but its marker does not show whether its data is of this chain. Nothing was "
+              "deleted. To load the snapshot, move the database away, and start the node again"};
+}
+
 log_ending unknown_state(std::uint64_t index) {
   return refuse_foreign(machine_has_entries(index) +
                         "the node's directory has no files of a log, so they may be of another chain. Check that this "

@@ -19,6 +19,11 @@ struct log_ending {
 [[nodiscard]] log_ending lost_position(const position& own, const position& last, std::uint64_t journal_end);
 [[nodiscard]] log_ending other_history(std::uint64_t index);
 [[nodiscard]] log_ending missing_history(std::uint64_t index);
+/// L14: the node's state and the chain disagree on whether this entry is skipped.
+[[nodiscard]] log_ending applied_skip(std::uint64_t index);
+[[nodiscard]] log_ending lost_skip(std::uint64_t index);
+/// For a database that cannot be set aside.
+[[nodiscard]] log_ending unidentified_database(const std::string& database);
 [[nodiscard]] log_ending unknown_state(std::uint64_t index);
 [[nodiscard]] log_ending unreplicated_data();
 /// For `log_config::adopt`. `cause`: how the log has begun.

@@ -36,6 +36,13 @@ public:
     is_refused_ = false;
     end();
   }
+  /// The machine is sound, but must not get this entry yet. That is an attempt which waits before its goal.
+  void pause_before(std::uint64_t entry, time_point now) noexcept {
+    goal_ = std::max(goal_, entry);
+    begin(now);
+  }
+  /// Makes the next attempt due.
+  void hurry() noexcept { due_at_ = time_point::min(); }
   /// The machine has passed all entries that have failed.
   void succeed() noexcept {
     singles_.reset();

@@ -82,11 +82,16 @@ private:
   std::optional<job_failure> failure_;
 };
 
-class file_snapshot_writer final : public snapshot_writer {
+class file_snapshot_writer final : public snapshot_writer, public save_folder {
 public:
-  file_snapshot_writer(snapshot_output& file, snapshot_access& access, std::function<void()> resume,
-                       std::function<void()> check_room)
-      : file_{file}, access_{access}, resume_{std::move(resume)}, check_room_{std::move(check_room)} {}
+  /// `streams` is null for a plain state machine.
+  file_snapshot_writer(snapshot_output& file, snapshot_access& access, streamed_files* streams,
+                       std::function<void()> resume, std::function<void()> check_room)
+      : file_{file},
+        access_{access},
+        streams_{streams},
+        resume_{std::move(resume)},
+        check_room_{std::move(check_room)} {}
 
   void write(bytes_view data) override {
     do {  // in parts, so that one large call does not delay a shutdown
@@ -109,9 +114,20 @@ public:
     return path;
   }
 
+  std::string create() override {
+    std::string path;
+    access_.attempt([&] { path = file_.make_folder(); });
+    return path;
+  }
+  void clear() override { file_.clear_folder(); }
+  void add(const std::string& name, std::unique_ptr<streamed_file> content) override {
+    access_.attempt([&] { streams_->add(file_.add_placeholder(name), std::move(content)); });
+  }
+
 private:
   snapshot_output& file_;
   snapshot_access& access_;
+  streamed_files* streams_;
   std::function<void()> resume_;
   std::function<void()> check_room_;
 };
@@ -209,12 +225,20 @@ void expect_plain_snapshot(files& folder, const stored_snapshot& stored) {
                     "unchanged. Upgrade this program"};
 }
 
+bool precedes(const position& held, const position& snapshot) noexcept {
+  return held.log == snapshot.log && held.epoch == snapshot.epoch && held.epoch != 0 && held.index <= snapshot.index;
+}
+
 /// L7: whether only the chain can tell that a database is of the snapshot's history. Later entries of the snapshot's
 /// epoch may have been lost by a restore.
 bool needs_check(const position& held, const position& checked, const position& snapshot) noexcept {
-  const bool precedes =
-      held.log == snapshot.log && held.epoch == snapshot.epoch && held.epoch != 0 && held.index <= snapshot.index;
-  return held.log != 0 && held != checked && !precedes && !mutant(log_mutation::replaces_unchecked);
+  return held.log != 0 && held != checked && !precedes(held, snapshot) && !mutant(log_mutation::replaces_unchecked);
+}
+
+/// L7: whether a database that has passed that check is known to be of this history. "Cannot tell" is not "yes".
+bool is_identified(const position& held, const machine_job& job, const position& snapshot) noexcept {
+  const bool is_of_this_load = held.index == snapshot.index;  // a crash may have come before its history id
+  return held.index == 0 || is_of_this_load || precedes(held, snapshot) || (held.log != 0 && !job.is_check_doubtful);
 }
 
 }  // namespace
@@ -283,6 +307,24 @@ void machine_worker::store_history(const history_id& id) {
 
 void machine_worker::apply(const machine_job& job, machine_result& result) {
   if (job.entries.empty()) return;
+  if (job.trace.during) trace_.write(*job.trace.during);
+  try {
+    pass_entries(job, result);
+  } catch (const job_failure&) {
+    // A machine that cannot recover gets these entries one by one at its next start.
+    if (job.trace.records_exception) trace_.write({{job.entries.front().index, job.entries.back().index}});
+    throw;
+  }
+  if (job.trace.during) trace_.write(job.trace.after);
+  result.last_applied = job.entries.back().index;
+}
+
+void machine_worker::pass_entries(const machine_job& job, machine_result& result) {
+  if (job.skips) {
+    call_machine("pass_skipped_entry", [&] { machine_.pass_skipped_entry(job.entries.front().index); });
+    result.results.emplace_back();
+    return;
+  }
   try {
     call_machine("apply", [&] {
       result.results.reserve(job.entries.size());
@@ -297,7 +339,6 @@ void machine_worker::apply(const machine_job& job, machine_result& result) {
     throw job_failure{errc::machine_failed, "apply added " + std::to_string(count) + " results for " +
                                                 std::to_string(job.entries.size()) + " entries: expected one for each"};
   }
-  result.last_applied = job.entries.back().index;
 }
 
 /// Evidence (durable), for the former state: the snapshot is checked and not older, and no check objects to that state.
@@ -309,11 +350,10 @@ void machine_worker::load_snapshot(const machine_job& job, machine_result& resul
   const std::optional<stored_snapshot> stored = find_snapshot(folder_, name);
   if (!stored) throw damaged_snapshot(folder_, name);
   const position& at = stored->info.at;
-  snapshot_access access{is_stopped_, report_progress};
-  file_snapshot_reader in{folder_, *stored, access};
-  if (!mutant(log_mutation::loads_unverified_files))
-    access.supervise(
-        [&] { snapshot_source{folder_, *stored}.verify(job.verified_stamp, [&] { in.report_progress(); }); });
+  // The database may have changed the files that it has taken in an earlier run of this load.
+  const bool is_loaded = guard_ != nullptr && has_mark(folder_, stored->root, root_marks::taken) &&
+                         guard_->position_to_replace().index == at.index;
+  if (!is_loaded) verify_snapshot(*stored, job, report_progress);
   if (guard_ == nullptr) expect_plain_snapshot(folder_, *stored);
   if (has_file(folder_, snapshot_names::restored)) admit_restored_snapshot(machine_, folder_, guard_ != nullptr);
   const position held = guard_ == nullptr ? position{} : guard_->position_to_replace();
@@ -324,18 +364,9 @@ void machine_worker::load_snapshot(const machine_job& job, machine_result& resul
               .has_recovered = true};
     return;
   }
-  try {
-    access.supervise([&] {
-      call_machine("load_snapshot", [&] { machine_.load_snapshot(at.index, in); });
-      in.check_rest();
-      walk_tree(folder_, stored->root, [&](const std::string& /*name*/, const file_facts& facts) {
-        in.report_progress();
-        result.linked_bytes += facts.bytes_without_space();
-      });
-    });
-  } catch (const std::exception& error) {
-    throw job_failure{errc::machine_failed, error.what()};  // whatever the cause, its state is now unknown
-  }
+  const load_rules rules{is_identified(held, job, at), [&] { set_mark(folder_, stored->root, root_marks::taken); }};
+  if (!is_loaded) replace_state(*stored, rules, result, report_progress);
+  result.has_taken_snapshot = has_mark(folder_, stored->root, root_marks::taken);
   if (stored_history()) store_history({at.log, at.epoch, at.index});
   sync(result);
   if (result.last_applied != at.index) {
@@ -344,13 +375,49 @@ void machine_worker::load_snapshot(const machine_job& job, machine_result& resul
   }
 }
 
+void machine_worker::verify_snapshot(const stored_snapshot& stored, const machine_job& job,
+                                     const std::function<void()>& report_progress) {
+  if (mutant(log_mutation::loads_unverified_files)) return;
+  snapshot_access access{is_stopped_, report_progress};
+  access.supervise(
+      [&] { snapshot_source{folder_, stored}.verify(job.verified_stamp, [&] { access.attempt([] {}); }); });
+}
+
+void machine_worker::replace_state(const stored_snapshot& stored, const load_rules& rules, machine_result& result,
+                                   const std::function<void()>& report_progress) {
+  snapshot_access access{is_stopped_, report_progress};
+  file_snapshot_reader in{folder_, stored, access};
+  try {
+    access.supervise([&] {
+      call_machine("load_snapshot", [&] {
+        if (guard_ == nullptr) return machine_.load_snapshot(stored.info.at.index, in);
+        result.problem = guard_->load(stored.info.at.index, in, rules);
+      });
+      in.check_rest();
+      walk_tree(folder_, stored.root, [&](const std::string& /*name*/, const file_facts& facts) {
+        in.report_progress();
+        result.linked_bytes += facts.bytes_without_space();
+      });
+    });
+  } catch (const job_failure& failed) {
+    if (failed.code() == errc::foreign_data) throw;          // a refusal has changed nothing
+    throw job_failure{errc::machine_failed, failed.what()};  // whatever the cause, its state is now unknown
+  } catch (const std::exception& error) {
+    throw job_failure{errc::machine_failed, error.what()};
+  }
+}
+
 void machine_worker::write_snapshot(const position& at, const std::function<void()>& resume_applying,
                                     const std::function<void()>& report_progress) {
   snapshot_output file{folder_, at, expect_room_};
   snapshot_access access{is_stopped_, report_progress};
-  file_snapshot_writer out{file, access, resume_applying, watch_folder_ ? watch_folder_() : nullptr};
+  file_snapshot_writer out{file, access, guard_ == nullptr ? nullptr : &guard_->streams(), resume_applying,
+                           watch_folder_ ? watch_folder_() : nullptr};
   try {
-    access.supervise([&] { call_machine("write_snapshot", [&] { machine_.write_snapshot(out); }); });
+    access.supervise([&] {
+      call_machine("write_snapshot",
+                   [&] { guard_ == nullptr ? machine_.write_snapshot(out) : guard_->save(out, out); });
+    });
     if (file.has_folder()) out.resume_applying();
     access.supervise([&] { file.finish([&] { out.report_progress(); }); });
   } catch (...) {

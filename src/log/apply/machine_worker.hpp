@@ -10,9 +10,12 @@
 
 #include "artillery/error.hpp"
 #include "artillery/replication/state_machine.hpp"
+#include "log/apply/database_guard.hpp"
 #include "log/files/file_format.hpp"
 #include "log/files/files.hpp"
+#include "log/files/trace_file.hpp"
 #include "log/jobs.hpp"
+#include "log/snapshot/snapshot_file.hpp"
 
 namespace artillery::replication::machines {
 
@@ -35,30 +38,14 @@ auto call_machine(const char* function, const Call& call) {
 /// take an empty one for an empty state.
 inline constexpr std::string_view stream_of_database = "This snapshot of a disk_state_machine has only a directory.\n";
 
-/// What the log can ask a `disk_state_machine` beyond the functions of `state_machine`.
-class database_guard {
-public:
-  /// Returns the position in the database's marker; all 0 if there is none to check. Throws if no snapshot may replace
-  /// the database. A load is atomic, so a marker is never the remains of one.
-  [[nodiscard]] virtual position position_to_replace() = 0;
-  /// Whether `position_to_replace` would throw, since the database does not open.
-  [[nodiscard]] virtual bool refuses_snapshots() const noexcept = 0;
-  /// Whether an error has left the database closed.
-  [[nodiscard]] virtual bool needs_recovery() const noexcept = 0;
-
-protected:
-  database_guard() = default;
-  database_guard(const database_guard&) = default;
-  database_guard& operator=(const database_guard&) = default;
-  ~database_guard() = default;
-};
-
 /// Calls the user's machine. A `write_snapshot` and a `digest` may each run on one thread while another one runs other
 /// jobs.
 class machine_worker {
 public:
   machine_worker(state_machine& machine, files& folder, database_guard* guard = nullptr) noexcept
-      : machine_{machine}, folder_{folder}, guard_{guard} {}
+      : machine_{machine}, folder_{folder}, guard_{guard} {
+    folder.set_streams(guard == nullptr ? nullptr : &guard->streams());
+  }
 
   /// Blocks. All errors are in the result. Calls `resume_applying` at most once, if the machine does so, or has filled
   /// a snapshot's folder.
@@ -81,6 +68,11 @@ private:
               const std::function<void()>& report_progress);
   void store_history(const history_id& id);
   void apply(const machine_job& job, machine_result& result);
+  void pass_entries(const machine_job& job, machine_result& result);
+  void verify_snapshot(const stored_snapshot& stored, const machine_job& job,
+                       const std::function<void()>& report_progress);
+  void replace_state(const stored_snapshot& stored, const load_rules& rules, machine_result& result,
+                     const std::function<void()>& report_progress);
   void load_snapshot(const machine_job& job, machine_result& result, const std::function<void()>& report_progress);
   void write_snapshot(const position& at, const std::function<void()>& resume_applying,
                       const std::function<void()>& report_progress);
@@ -88,6 +80,7 @@ private:
   state_machine& machine_;
   files& folder_;
   database_guard* guard_;
+  trace_file trace_{folder_};
   std::function<void(std::uint64_t)> expect_room_;
   std::function<std::function<void()>()> watch_folder_;
   std::atomic<bool> is_stopped_{false};

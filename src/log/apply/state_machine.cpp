@@ -11,6 +11,11 @@ std::string snapshot_writer::folder() {
   throw std::system_error{std::make_error_code(std::errc::not_supported), "this snapshot_writer offers no directory"};
 }
 
+void state_machine::pass_skipped_entry(std::uint64_t index) {
+  std::vector<bytes> ignored;
+  apply(std::array{committed_entry{index, {}}}, ignored);
+}
+
 std::string snapshot_reader::read_text() {
   std::string text;
   std::array<std::byte, 4096> buffer{};

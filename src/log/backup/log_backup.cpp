@@ -31,6 +31,7 @@ std::optional<std::vector<disk_job>> log_import::take(const bytes& group) {
   if (kind == backup_of_end) {
     has_ended_ = true;
     fits = group.size() == 1 && snapshot_.is_complete() && missing() == 0;
+    if (window_.bounds.skips.version != 0) jobs.emplace_back(disk::set_skips{window_.bounds.skips});
     jobs.emplace_back(disk::append{{}, true});
   }
   if (!fits || !is_on_log(end_, window_.bounds.last, window_.epoch_starts)) return std::nullopt;

@@ -7,7 +7,11 @@
 
 #include <utility>
 #include "artillery/error.hpp"
+#include "base/codec/crc32c.hpp"
 #include "base/codec/cursor.hpp"
+#include "log/files/trace_file.hpp"
+#include "log/mutant.hpp"
+#include "replication/log_format/skips_codec.hpp"
 
 namespace artillery::replication::machines {
 
@@ -37,6 +41,8 @@ constexpr note_file copied_file{"copied", "artillery clone\n"};
 constexpr note_file equalled_file{"equalled", "artillery equal\n"};
 constexpr note_file reached_file{"reached", "artillery epoch\n"};
 constexpr note_file identified_file{"identified", "artillery ident\n"};
+/// The skips follow its header, whose `log` is their checksum.
+constexpr note_file skips_file{"skips", "artillery skips\n"};
 
 }  // namespace
 
@@ -111,6 +117,9 @@ stored_state disk_worker::stored() const {
   now.has_adopted = has_adopted_;
   now.copy_of = copy_of_;
   now.identified_from = identified_from_;
+  now.skips = skips_;
+  now.suspects = suspects_;
+  now.is_streamed = snapshot_ && is_streamed_;
   now.equalled_copies = equalled_copies_;
   now.has_damaged_folder = !snapshot_ && (!root_.empty() || !doubtful_.empty());
   return now;
@@ -133,6 +142,10 @@ void disk_worker::perform(const disk::open& /*job*/, disk_result& result) {
   has_adopted_ = has_file(folder_, adopted_name);
   read_copy_records();
   result.problem = journal_.open();
+  read_skips(result);
+  trace_file trace{folder_};
+  suspects_ = trace.read();
+  if (suspects_.deaths >= suspect_entries::deaths_max) trace.write(suspects_.for_next_start());
   folder_.remove(snapshot_names::writing);
   const auto report_damage = [&](const char* name) {
     if (!has_file(folder_, name)) return;
@@ -144,11 +157,29 @@ void disk_worker::perform(const disk::open& /*job*/, disk_result& result) {
   else
     report_damage(snapshot_names::accepted);
   settle_names();
+  // The process that has streamed it is gone. The state machine has all its entries, or the journal has.
+  if (snapshot_ && is_streamed_ && !mutant(log_mutation::stream_outlasts_start))
+    perform(disk::erase_snapshot{}, result);
   received_ = pieces_.open();
   is_accepted_ = false;
   find_obsolete();
   if (!snapshot_) report_damage(snapshot_name(must_load_));
   is_open_ = true;
+}
+
+void disk_worker::read_skips(disk_result& result) {
+  skips_ = log_skips{};
+  if (!has_file(folder_, skips_file.name)) return;
+  constexpr std::size_t size_max = (log_skips::count_max + 3) * 2 * sizeof(std::uint64_t);  // of varints
+  const auto header = read_header_if_intact(folder_, skips_file.name, skips_file.magic);
+  const bytes content =
+      unless_damaged([&] { return read_file_part(folder_, skips_file.name, file_header_size, size_max); });
+  detail::reader in{content};
+  skips_ = take_skips(in);
+  if (header && header->log == detail::crc32c(content) && in.complete()) return;
+  skips_.reset();
+  if (!result.problem.empty()) result.problem += "; ";
+  result.problem += folder_.path_of(skips_file.name) + " is damaged, and is restored from the chain. Check the disk";
 }
 
 void disk_worker::read_copy_records() {
@@ -199,6 +230,7 @@ void disk_worker::unsettle() noexcept {
 
 /// Call this once the change is durable: the former snapshot's folder is then deleted.
 void disk_worker::set_snapshot(const std::optional<stored_snapshot>& next) {
+  is_streamed_ = next && has_mark(folder_, next->root, root_marks::streamed);
   const std::string former = std::exchange(root_, next && next->info.has_files ? next->root : "");
   if (!former.empty()) doubtful_.push_back(former);
   for (std::string& each : std::exchange(doubtful_, {})) {
@@ -252,6 +284,16 @@ void disk_worker::perform(const disk::set_reached& job, disk_result& /*result*/)
 void disk_worker::perform(const disk::set_identified& job, disk_result& /*result*/) {
   job.from == 0 ? folder_.remove(identified_file.name) : identified_file.write(folder_, {.index = job.from});
   identified_from_ = job.from;
+}
+
+void disk_worker::perform(const disk::set_skips& job, disk_result& /*result*/) {
+  constexpr note_file unfinished{"skips.new", skips_file.magic};
+  std::vector<std::byte> content;
+  detail::writer out{content};
+  put_skips(job.skips, out);
+  unfinished.write(folder_, {.log = detail::crc32c(content)}, content);
+  folder_.rename(unfinished.name, skips_file.name);
+  skips_ = job.skips;
 }
 
 void disk_worker::perform(const disk::confirm_copy& /*job*/, disk_result& /*result*/) {
@@ -330,14 +372,16 @@ void disk_worker::finish_accepting(const stored_snapshot& accepted) {
 
 void disk_worker::perform(const disk::mark_loaded& job, disk_result& /*result*/) {
   if (must_load_ != job.is_loaded || (!job.is_loaded && !snapshot_)) return;
+  // Evidence (durable), for a snapshot that is taken: the database that has its files has opened, and is synced.
+  const bool stays = snapshot_ && !(job.is_loaded && has_mark(folder_, root_, root_marks::taken));
   unsettle();
-  if (snapshot_)
+  if (stays)
     folder_.rename(snapshot_name(must_load_), snapshot_name(!must_load_));
   else
     folder_.remove(snapshot_names::unloaded);
   must_load_ = !must_load_;
   verified_stamp_.reset();
-  if (!snapshot_) set_snapshot(std::nullopt);
+  if (!stays) set_snapshot(std::nullopt);
   if (snapshot_ && job.is_loaded) linked_bytes_ = std::min(job.linked_bytes, snapshot_->size);
 }
 

@@ -84,11 +84,13 @@ private:
   void perform(const disk::set_verdict& job, disk_result& result);
   void perform(const disk::set_reached& job, disk_result& result);
   void perform(const disk::set_identified& job, disk_result& result);
+  void perform(const disk::set_skips& job, disk_result& result);
   void perform(const disk::confirm_copy& job, disk_result& result);
   void perform(const disk::set_equalled_copies& job, disk_result& result);
 
   [[nodiscard]] stored_state stored() const;
   void read_copy_records();
+  void read_skips(disk_result& result);
   void find_obsolete();
   void defer_freeing(const std::string& name);
   void remove_loaded();
@@ -104,6 +106,8 @@ private:
   std::optional<versioned_digest> initial_;
   position reached_;
   std::uint64_t identified_from_ = 0;
+  std::optional<log_skips> skips_;
+  suspect_entries suspects_;
   snapshot_tag copy_of_;
   std::vector<std::uint64_t> equalled_copies_;
   std::optional<position> adopting_;
@@ -113,6 +117,7 @@ private:
   bool is_unsettled_ = false;             // an error has interrupted a change of the snapshots' names
   std::optional<snapshot_info> written_;  // while `accept_written` has not succeeded
   std::string root_;                      // the folder of the snapshot, also of a damaged one
+  bool is_streamed_ = false;
   std::uint64_t linked_bytes_ = 0;
   std::optional<std::uint64_t> verified_stamp_;
   std::uint64_t version_ = 0;  // see `piece_task`

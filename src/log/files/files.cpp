@@ -2,6 +2,7 @@
 
 #include "artillery/error.hpp"
 #include "log/files/file_format.hpp"
+#include "log/files/streamed_files.hpp"
 
 namespace artillery::replication::machines {
 
@@ -22,6 +23,7 @@ std::uint64_t files::size(const std::string& name) {
 }
 
 std::size_t files::read(const std::string& name, std::uint64_t offset, std::span<std::byte> into) {
+  if (const auto streamed = streams_ == nullptr ? std::nullopt : streams_->read(name, offset, into)) return *streamed;
   std::size_t count = 0;
   check(folder_->read(name, offset, into, count), "read", name);
   return count;
@@ -63,7 +65,8 @@ void files::remove(const std::string& name) {
 file_facts files::examine(const std::string& name) {
   file_facts found;
   check(folder_->examine(name, found), "examine", name);
-  return found;
+  const auto streamed = streams_ == nullptr ? std::nullopt : streams_->size_of(name);
+  return streamed ? file_facts{.what = found.what, .size = *streamed, .is_linked = true} : found;  // it takes no space
 }
 
 std::vector<std::string> files::names_in(const std::string& name) {
@@ -78,6 +81,7 @@ void files::make_folder(const std::string& name) {
 }
 
 void files::unlink(const std::string& name) {
+  if (streams_ != nullptr) streams_->remove(name);
   if (!is_read_only_) check(folder_->unlink(name), "remove", name);
 }
 

@@ -15,6 +15,7 @@
 namespace artillery::replication::machines {
 
 using artillery::detail::file_facts;
+class streamed_files;
 
 /// Throws `std::system_error` if there is an error.
 void throw_file_error(std::error_code error, const char* action, const std::string& path);
@@ -26,6 +27,8 @@ public:
 
   /// Lets a `disk_worker` read the folder of a stopped node. Leftovers and torn ends stay, and repairs fail.
   void set_read_only() noexcept { is_read_only_ = true; }
+  /// Lets these files take the place of empty ones. Call it before all other functions; null ends that.
+  void set_streams(streamed_files* streams) noexcept { streams_ = streams; }
 
   [[nodiscard]] std::vector<std::string> names();
   [[nodiscard]] std::uint64_t size(const std::string& name);
@@ -55,6 +58,7 @@ private:
   void check_writable() const;
 
   std::unique_ptr<artillery::detail::directory> folder_;
+  streamed_files* streams_ = nullptr;
   bool is_read_only_ = false;
 };
 

@@ -89,7 +89,7 @@ void snapshot_context::copy_directory(const std::filesystem::path& from, const s
     const bool is_immutable = std::ranges::count(immutable, each.path().extension().native()) != 0;
     if (each.is_directory())
       std::filesystem::create_directory(copy);
-    else if (!is_immutable || ::link(each.path().c_str(), copy.c_str()) != 0)
+    else if (!(is_immutable || gives_away(each.path())) || ::link(each.path().c_str(), copy.c_str()) != 0)
       machines::copy_file_in_pieces(each.path(), copy, *this);
   }
 }

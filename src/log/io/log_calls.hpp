@@ -16,6 +16,7 @@
 #include "log/append/term_entries.hpp"
 #include "log/log_effects.hpp"
 #include "log/status_change.hpp"
+#include "replication/interface/known_node.hpp"
 #include "replication/io/pending.hpp"
 
 // The user's calls of a log, on their way to the core and back.
@@ -72,10 +73,16 @@ struct trim_call {
   detail::completion<void(std::error_code)> done;
   void fail(std::error_code why) { done(why); }
 };
+struct skip_entry_call {
+  std::uint64_t index = 0;
+  std::vector<known_node> members;
+  detail::completion<skip_signature> done;
+  void fail(std::error_code why) { done(why, why.message()); }
+};
 
 struct log_call {
   std::variant<submit_call, lead_call, deposed_call, resign_call, barrier_call, snapshot_call, entries_call,
-               status_call, adopt_call, trim_call>
+               status_call, adopt_call, trim_call, skip_entry_call>
       what;
   duration timeout = default_timeout;
   ticket number = 0;

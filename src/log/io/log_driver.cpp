@@ -75,6 +75,7 @@ log_driver::log_driver(const log_host& host, state_machine* machine, const log_c
       config_{config},
       fault_{host.problem.empty() ? config.validate() : host.problem},
       places_{.folder = machine_folder_of(host), .snapshots = host.snapshot_directory, .node = host.node_directory},
+      members_{host.members},
       calls_{log_calls_max(config)},
       core_{{.config = config,
              .has_machine = machine != nullptr,
@@ -127,6 +128,7 @@ void log_driver::on_stop(std::error_code why) {
   // A core that has thrown answers nothing.
   submits_.fail_all(errc::outcome_unknown);
   trims_.fail_all(errc::outcome_unknown);
+  skips_.fail_all(errc::outcome_unknown);
   barriers_.fail_all(ended);
   reads_.fail_all(ended);
   refuse_calls(ended);
@@ -219,6 +221,7 @@ void log_driver::pass_on_results(std::error_code ended) {
   barriers_.complete(ended);
   reads_.complete(ended);
   trims_.complete(ended);
+  skips_.complete(ended);
 }
 
 void log_driver::append(ticket which, machines::log_append what, std::optional<time_point> deadline) {
@@ -250,6 +253,11 @@ void log_driver::put(machines::log_call asked) {
   // The step runs after all handlers that are ready now, so their calls share it.
   if (taken == inbox<machines::log_call>::taken::first)
     asio::post(executor(), detail::task::of([self = shared()] { self->wake(); }));
+}
+
+void log_driver::skip(std::uint64_t index, duration timeout, detail::completion<skip_signature> done) {
+  if (timeout <= duration{0}) return done(errc::invalid_argument, "the timeout must be above 0");
+  put({machines::skip_entry_call{index, members_ ? members_() : std::vector<known_node>{}, std::move(done)}, timeout});
 }
 
 /// Ends a term whose call is cancelled just before its handler runs. The node would otherwise lead without a writer.
@@ -307,6 +315,9 @@ void log_driver::begin(machines::log_call& asked, const machines::log_context& a
   } else if (auto* trim = std::get_if<machines::trim_call>(&asked.what)) {
     trims_.add(asked.number, std::move(trim->done));
     core_.trim(asked.number, trim->before, deadline, at);
+  } else if (auto* skip = std::get_if<machines::skip_entry_call>(&asked.what)) {
+    skips_.add(asked.number, std::move(skip->done));
+    core_.skip(asked.number, skip->index, skip->members, deadline, at);
   }
 }
 
@@ -321,6 +332,7 @@ void log_driver::cancel(ticket number) {
     barriers_.fail(number, asio::error::operation_aborted);
     reads_.fail(number, asio::error::operation_aborted);
     trims_.fail(number, asio::error::operation_aborted);
+    skips_.fail(number, asio::error::operation_aborted);
   });
 }
 
@@ -377,6 +389,8 @@ void log_driver::visit_metrics(const metric_sink& visit) const {
       gauge("log.first", now.first, "Oldest entry that this node keeps"),
       gauge("log.committed", now.committed, "Newest entry that this node knows of"),
       gauge("log.applied", now.applied, "Newest entry that this node's state machine has applied"),
+      gauge("log.stopped_at", now.stopped_at,
+            "Entry at which this node's state machine has failed or is paused; 0 if none"),
       gauge("log.disk_bytes", now.disk_bytes, "Bytes of this node's entries and snapshot on disk"),
       gauge("log.snapshot_bytes_left", now.snapshot_bytes_left, "Bytes of a snapshot that this node still awaits"),
       counter("log.snapshot_bytes_sent", now.snapshot_bytes_sent, "Bytes of snapshots that this node has sent"),

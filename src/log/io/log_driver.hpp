@@ -36,6 +36,7 @@ public:
   // --- any thread ---
   using driver_base::run;
   void put(machines::log_call asked);
+  void skip(std::uint64_t index, duration timeout, detail::completion<skip_signature> done);
   /// Call this before an entry with a term fails outside the core, so that no later one is appended.
   void drop_entry_of_term();
   /// Returns the index of the newest entry if the barrier has passed.
@@ -79,6 +80,9 @@ private:
   void entries_read(ticket request, std::error_code error, std::vector<committed_entry> entries) override {
     reads_.answer(request, error, std::move(entries));
   }
+  void skip_ended(ticket request, std::error_code error, std::string problem) override {
+    skips_.answer(request, error, std::move(problem));
+  }
   void report(log_level level, const std::string& text) override { reports_.emplace_back(level, text); }
 
   void wake();
@@ -99,6 +103,7 @@ private:
   const log_config config_;
   const std::string fault_;
   const machines::log_places places_;
+  const std::function<std::vector<known_node>()> members_;
   const std::shared_ptr<machines::machine_space> space_ = std::make_shared<machines::machine_space>(executor());
   std::shared_ptr<machines::log_port> port_;  // null if no log can run here
   std::shared_ptr<machines::log_inbox> inputs_;
@@ -134,6 +139,7 @@ private:
   machines::open_calls<std::uint64_t> barriers_;
   machines::open_calls<std::vector<committed_entry>> reads_;
   machines::open_calls<> trims_;
+  machines::open_calls<std::string> skips_;
   std::vector<std::pair<log_level, std::string>> reports_;
 };
 

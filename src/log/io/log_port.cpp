@@ -14,11 +14,9 @@ void log_port::publish(const view& in_force, const member& self, const endpoint&
   const std::lock_guard guard{mutex_};
   state_.bound = bound;
   state_.chain.self = listed == in_force.replicas.end() ? self : *listed;
-  state_.chain.epoch = in_force.epoch;
-  state_.chain.replicas = in_force.replicas;
+  state_.chain.follow(in_force);
   state_.chain.replicas_wanted = replicas_wanted_;
   state_.chain.can_change_view = can_change_view_;
-  state_.chain.waits_for_disks = in_force.storage != storage_mode::memory;
   note_change();
 }
 

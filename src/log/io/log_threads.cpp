@@ -53,6 +53,9 @@ struct log_threads::workers {
   }
 
   void expect_room(std::uint64_t written) const {
+    // The margins cover a snapshot that only streams or links its files. So even a full disk has a backup.
+    constexpr std::uint64_t small_snapshot = std::uint64_t{1} << 20U;
+    if (written < small_snapshot && expects_no_copy) return;
     if (!is_store_apart) return space->expect_room(path, written);
     if (const std::string obstacle = snapshot_obstacle(); !obstacle.empty())
       throw job_failure{std::make_error_code(std::errc::no_space_on_device), obstacle};
@@ -159,6 +162,8 @@ struct log_threads::workers {
       reports_at = now + std::chrono::milliseconds{50};
       results->put([of = job.what](log_core& to, const log_context& at) { to.machine_progressed(of, at.now); });
     };
+    if (job.what == machine_job::kind::write_snapshot)
+      expects_no_copy = database != nullptr && database->space_for_save() == 0;
     machine_result result = on_machine->run(job, std::cref(resume), std::cref(progress));
     deliver(job.what == machine_job::kind::write_snapshot ? naming_store(std::move(result)) : std::move(result));
   }
@@ -173,6 +178,7 @@ struct log_threads::workers {
   const std::unique_ptr<files> content = make_files();
   disk_worker on_disk;
   std::optional<machine_worker> on_machine;
+  bool expects_no_copy = false;  // in the running snapshot
   std::atomic<bool> has_digest_resumed{false};
   std::atomic<bool> is_stopped{false};
   std::atomic<bool> is_checking_room{false};
@@ -183,7 +189,7 @@ struct log_threads::workers {
 log_threads::log_threads(state_machine* machine, open_database* database, const log_places& places,
                          const log_config& config, std::shared_ptr<log_inbox> results,
                          const std::shared_ptr<machine_space>& space)
-    : workers_{std::make_shared<workers>(places, config, std::move(results))} {
+    : database_{database}, workers_{std::make_shared<workers>(places, config, std::move(results))} {
   workers_->space = space;
   if (machine == nullptr) return;
   workers_->database = database;
@@ -197,6 +203,7 @@ log_threads::~log_threads() {
   // Its job may still add one to `pieces_` or `removals_`, which are destroyed first.
   static_cast<void>(disk_.wait(std::chrono::years{100}));
   if (snapshot_.joinable()) snapshot_.join();
+  if (database_ != nullptr) database_->streams().end_all();  // the engine may be destroyed next
 }
 
 void log_threads::start() {

@@ -52,6 +52,7 @@ private:
   void run_piece(ticket which, disk_job job);
   [[nodiscard]] net::serial_worker& machine_thread();
 
+  open_database* database_;
   std::shared_ptr<workers> workers_;  // shared with the jobs; null after `stop`
   net::serial_worker disk_;
   net::serial_worker pieces_;

@@ -4,12 +4,15 @@
 #include <charconv>
 #include <chrono>
 #include <iterator>
+#include <map>
 #include <stdexcept>
 #include <utility>
 
 #include "artillery/error.hpp"
 #include "base/codec/crc32c.hpp"
 #include "log/apply/foreign_data.hpp"
+#include "log/io/copying_folder.hpp"
+#include "log/io/file_copy.hpp"
 
 namespace artillery::replication::machines {
 
@@ -51,16 +54,26 @@ public:
     out_.resume_applying();
   }
   void close_database() override {
-    if (has_resumed_) throw std::logic_error{"close_database was called after resume_applying: call only one of them"};
+    if (has_resumed_ || !streams_.empty())
+      throw std::logic_error{"close_database was called after resume_applying or stream: call only one of them"};
     if (access_) return;
     while (!has_digest_ended()) report_progress();
     of_.sync();
     of_.close(access_.emplace(of_.shared_));
   }
+  void stream(std::string_view name, std::unique_ptr<streamed_file> content) override {
+    if (access_) throw std::logic_error{"stream was called after close_database: call only one of them"};
+    const bool is_plain = !name.empty() && name != "." && name != ".." && !name.contains('/') && !name.contains('\0');
+    if (!is_plain || content == nullptr || !streams_.emplace(name, std::move(content)).second)
+      throw std::invalid_argument{"stream needs a file, and a name without a slash that no other file has"};
+  }
+  void pass_streams(save_folder& to) {
+    for (auto& [name, content] : streams_) to.add(name, std::move(content));
+  }
   /// A failed copy may have filled the disk on which the database must open again.
-  void discard(const std::filesystem::path& snapshot) const {
-    std::error_code ignored;  // the caller removes the rest
-    if (access_) std::filesystem::remove_all(snapshot, ignored);
+  void discard(save_folder& folder) const try {
+    if (access_) folder.clear();
+  } catch (const std::exception&) {  // the caller removes the rest
   }
   void finish() {
     if (!access_) return;
@@ -82,11 +95,13 @@ private:
   snapshot_writer& out_;
   bool has_resumed_ = false;
   std::optional<exclusive_access> access_;
+  std::map<std::string, std::unique_ptr<streamed_file>, std::less<>> streams_;
 };
 
 class open_database::loading final : public load_context {
 public:
-  loading(open_database& of, snapshot_reader& in) noexcept : of_{of}, in_{in} {}
+  loading(open_database& of, snapshot_reader& in, std::filesystem::path snapshot, const load_rules& rules) noexcept
+      : of_{of}, in_{in}, snapshot_{std::move(snapshot)}, rules_{rules} {}
 
   void report_progress() override {
     of_.step_();
@@ -100,8 +115,26 @@ public:
   void read_to_file(const std::filesystem::path& file) override { in_.read_to_file(file); }
 
 private:
+  enum class copies : std::uint8_t { undecided, fit, do_not_fit };
+
+  /// Only the database in a directory changes its files after the load, and not before.
+  bool gives_away(const std::filesystem::path& file) override {
+    if (!rules_.before_taking || !of_.directory_ || snapshot_.empty() ||
+        !file.native().starts_with((snapshot_ / "").native()))
+      return false;
+    if (copies_ == copies::undecided) {
+      const bool fits = space_of_directory(snapshot_) <= std::filesystem::space(target()).available / 2;
+      if (!fits) rules_.before_taking();
+      copies_ = fits ? copies::fit : copies::do_not_fit;
+    }
+    return copies_ == copies::do_not_fit;
+  }
+
   open_database& of_;
   snapshot_reader& in_;
+  const std::filesystem::path snapshot_;
+  const load_rules& rules_;
+  copies copies_ = copies::undecided;
 };
 
 // --- opening and closing ---
@@ -130,7 +163,7 @@ void open_database::open(const exclusive_access& access) try {
   close(access);
   if (owned_directory* const place = directory()) place->prepare();
   static_cast<void>(access.set_needs_close(true));
-  const disk_state_machine::opened found = shared_.call(serial, "open", [this] { return engine_.open(); });
+  const disk_state_machine::opened found = shared_.call(call_kind::serial, "open", [this] { return engine_.open(); });
   std::optional<marker_fields> marker = parse_marker(found.marker);
   if (!marker) throw_refusal(damaged_marker(shared_.name()));
   shared_.set_index(marker->index);
@@ -145,9 +178,10 @@ void open_database::open(const exclusive_access& access) try {
 void open_database::close(const exclusive_access& access) {
   state_ = state::needs_reopen;
   access.forbid_reads();
+  streams_.end_all();
   if (stored_) promised_ = std::max(promised_, shared_.index());
   // A call that throws is repeated.
-  if (access.set_needs_close(true)) shared_.call(serial, "close", [this] { engine_.close(); });
+  if (access.set_needs_close(true)) shared_.call(call_kind::serial, "close", [this] { engine_.close(); });
   static_cast<void>(access.set_needs_close(false));
 }
 
@@ -160,7 +194,7 @@ bool open_database::recover_after_exception() {
 
 template <class Call>
 void open_database::write(const char* function, const Call& what) try {
-  shared_.call(serial, function, what);
+  shared_.call(call_kind::serial, function, what);
 } catch (const std::exception&) {
   state_ = state::needs_reopen;
   throw;
@@ -171,10 +205,11 @@ std::uint64_t open_database::last_applied() {
   return shared_.index();
 }
 
-void open_database::store(std::span<const committed_entry> entries, std::string history, std::vector<bytes>& results) {
+/// `index`: for the marker.
+void open_database::store(std::span<const committed_entry> entries, std::uint64_t index, std::string history,
+                          std::vector<bytes>& results) {
   expect_open();
   content& now = stored();
-  const std::uint64_t index = entries.empty() ? shared_.index() : entries.back().index;
   // L12: the engine does not see the entry with which an adoption begins.
   const bool adopts = shared_.index() == 0 && now.has_data && entries.size() == 1 && entries.front().data.empty();
   if (adopts) entries = {};
@@ -186,10 +221,11 @@ void open_database::store(std::span<const committed_entry> entries, std::string 
 }
 
 void open_database::apply(std::span<const committed_entry> entries, std::vector<bytes>& results) {
-  if (entries.size() <= 1 || !engine_.commits_each_entry()) return store(entries, stored().history, results);
+  if (entries.size() <= 1 || !engine_.commits_each_entry())
+    return store(entries, entries.empty() ? last_applied() : entries.back().index, stored().history, results);
   std::vector<bytes> of_one;
   for (const committed_entry& each : entries) {
-    store({&each, 1}, stored().history, of_one);
+    store({&each, 1}, each.index, stored().history, of_one);
     std::ranges::move(of_one, std::back_inserter(results));
     of_one.clear();
   }
@@ -197,7 +233,12 @@ void open_database::apply(std::span<const committed_entry> entries, std::vector<
 
 void open_database::store_history_id(const std::string& id) {
   std::vector<bytes> none;
-  store({}, id, none);
+  store({}, last_applied(), id, none);
+}
+
+void open_database::pass_skipped_entry(std::uint64_t index) {
+  std::vector<bytes> none;
+  store({}, index, stored().history, none);
 }
 
 bool open_database::sync() {
@@ -223,7 +264,7 @@ std::optional<std::uint64_t> open_database::compute_digest(digest_context& conte
   expect_open();
   set_hashing(true);
   const hashing_scope scope{*this};
-  return shared_.call(disk_adapter::call_kind::digest, "digest", [&] { return engine_.digest(context); });
+  return shared_.call(call_kind::digest, "digest", [&] { return engine_.digest(context); });
 }
 
 // --- snapshots ---
@@ -237,19 +278,25 @@ std::uint64_t open_database::space_for_save() const noexcept try {
 }
 
 void open_database::write_snapshot(snapshot_writer& out) {
+  copying_folder folder{out};
+  save(out, folder);
+}
+
+void open_database::save(snapshot_writer& out, save_folder& folder) {
   expect_open();
-  const std::filesystem::path snapshot = std::filesystem::absolute(out.folder());
-  std::filesystem::create_directory(snapshot);
+  streams_.end_all();
+  const std::filesystem::path snapshot = std::filesystem::absolute(folder.create());
   out.write_text(stream_of_database);
   saving context{*this, out};
   try {
-    shared_.call(save, "save", [&] { engine_.save(snapshot, context); });
+    shared_.call(call_kind::save, "save", [&] { engine_.save(snapshot, context); });
   } catch (const std::exception&) {
-    context.discard(snapshot);
+    context.discard(folder);
     context.finish();
     throw;
   }
   context.finish();
+  context.pass_streams(folder);
 }
 
 /// Only a directory that this log has opened, or that a swap has brought, is known to hold a copy.
@@ -264,27 +311,30 @@ position open_database::position_to_replace() {
     if (state_ != state::open) reopen();
   } catch (const job_failure& failed) {
     if (failed.code() == errc::foreign_data || refuses_snapshots()) throw;
-    return {};
+    return {.index = unknown_index};
   }
   const std::uint64_t index = shared_.index();
   if (index == 0 && stored().has_data) throw_refusal(unreplicated_data());
   return index == 0 ? position{} : history_id::from_text(stored().history).position_at(index);
 }
 
-void open_database::load_snapshot(std::uint64_t index, snapshot_reader& in) {
+std::string open_database::load(std::uint64_t index, snapshot_reader& in, const load_rules& rules) {
   if (state_ == state::unopened) reopen();
+  if (!rules.is_former_identified && !directory_) throw_refusal(unidentified_database(shared_.name()));
   const std::string folder = in.folder();
   const std::filesystem::path snapshot = folder.empty() ? std::filesystem::path{} : std::filesystem::absolute(folder);
-  loading context{*this, in};
+  loading context{*this, in, snapshot, rules};
   const auto progress = [&] { context.report_progress(); };
-  const auto load = [&] { shared_.call(serial, "load", [&] { engine_.load(snapshot, context); }); };
+  const auto fill = [&] { shared_.call(call_kind::serial, "load", [&] { engine_.load(snapshot, context); }); };
   if (directory_) {
-    directory_->stage(load, progress);
+    directory_->stage(fill, progress);
   } else {
     exclusive_access{shared_}.forbid_reads();
     state_ = state::needs_reopen;
-    load();
+    streams_.end_all();
+    fill();
   }
+  if (directory_ && !rules.is_former_identified) directory_->keep_former();
   {
     const exclusive_access access{shared_};
     close(access);
@@ -301,12 +351,19 @@ void open_database::load_snapshot(std::uint64_t index, snapshot_reader& in) {
   step_();
   store_history_id({});  // the snapshot has that of its donor
   step_();
-  if (directory_) directory_->remove_leftovers(progress);
+  const std::string aside = directory_ ? directory_->remove_leftovers(progress) : "";
+  if (aside.empty()) return {};
+  return "a snapshot has replaced a database that could not be identified as one of this chain. It is kept in " +
+         aside + ". Delete that once you know that you do not need it";
 }
 
 }  // namespace artillery::replication::machines
 
 namespace artillery::replication {
+
+void save_context::stream(std::string_view /*name*/, std::unique_ptr<streamed_file> /*content*/) {
+  throw std::system_error{std::make_error_code(std::errc::not_supported), "this save_context cannot stream files"};
+}
 
 std::string make_marker(std::uint64_t last_applied, std::string_view history_id) {
   std::string marker{machines::marker_prefix};

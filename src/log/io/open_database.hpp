@@ -11,6 +11,7 @@
 #include "log/apply/machine_worker.hpp"
 #include "log/io/disk_adapter.hpp"
 #include "log/io/owned_directory.hpp"
+#include "log/io/stream_table.hpp"
 
 namespace artillery::replication::machines {
 
@@ -22,8 +23,9 @@ public:
 
   void apply(std::span<const committed_entry> entries, std::vector<bytes>& results) override;
   std::uint64_t last_applied() override;
+  /// Only `save` streams files. This function copies them.
   void write_snapshot(snapshot_writer& out) override;
-  void load_snapshot(std::uint64_t index, snapshot_reader& in) override;
+  void load_snapshot(std::uint64_t index, snapshot_reader& in) override { static_cast<void>(load(index, in, {})); }
   bool sync() override;
   std::optional<std::uint64_t> compute_digest(digest_context& context) override;
   std::uint64_t digest_version() override { return engine_.digest_version(); }
@@ -31,10 +33,14 @@ public:
   void store_history_id(const std::string& id) override;
   bool recover_after_exception() override;
   std::optional<bool> has_unreplicated_data() override { return stored().has_data; }
+  void pass_skipped_entry(std::uint64_t index) override;
 
   [[nodiscard]] position position_to_replace() override;
   [[nodiscard]] bool refuses_snapshots() const noexcept override;
   [[nodiscard]] bool needs_recovery() const noexcept override { return state_ != state::open; }
+  void save(snapshot_writer& out, save_folder& folder) override;
+  [[nodiscard]] std::string load(std::uint64_t index, snapshot_reader& in, const load_rules& rules) override;
+  [[nodiscard]] stream_table& streams() noexcept override { return streams_; }
 
   /// Returns null if the engine has no directory. The first call must not overlap with any other.
   [[nodiscard]] owned_directory* directory();
@@ -57,7 +63,7 @@ private:
     bool has_data = false;
   };
   using exclusive_access = disk_adapter::exclusive_access;
-  using enum disk_adapter::call_kind;
+  using call_kind = disk_adapter::call_kind;
   class saving;
   class loading;
 
@@ -69,13 +75,15 @@ private:
   /// Makes a call after whose exception the engine must be reopened.
   template <class Call>
   void write(const char* function, const Call& what);
-  void store(std::span<const committed_entry> entries, std::string history, std::vector<bytes>& results);
+  void store(std::span<const committed_entry> entries, std::uint64_t index, std::string history,
+             std::vector<bytes>& results);
   void set_hashing(bool is_hashing);
 
   disk_state_machine& engine_;
   disk_adapter& shared_;
   std::optional<owned_directory> directory_;
   std::function<void()> step_ = [] {};
+  stream_table streams_;
 
   std::atomic<state> state_{state::unopened};
   std::optional<content> stored_;

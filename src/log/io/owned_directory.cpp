@@ -135,9 +135,22 @@ void owned_directory::remove_attempts(const progress_hook& progress) {
   remove(failed_, progress);
 }
 
-void owned_directory::remove_leftovers(const progress_hook& progress) {
+std::string owned_directory::remove_leftovers(const progress_hook& progress) {
   remove_attempts(progress);
+  std::string aside;
+  if (exists(keep_) && exists(replaced_)) {
+    for (int number = 1; aside.empty() || exists(aside); ++number) aside = name_ + ".aside-" + std::to_string(number);
+    parent_->rename(replaced_, aside);
+  }
   remove(replaced_, progress);
+  remove(keep_, progress);
+  return aside.empty() ? aside : parent_->path_of(aside);
+}
+
+void owned_directory::keep_former() {
+  if (has_replaced()) return;  // the present content is from a snapshot
+  parent_->append(keep_, {});
+  parent_->sync(keep_);
 }
 
 void owned_directory::stage(const std::function<void()>& fill, const progress_hook& progress) {

@@ -13,6 +13,7 @@ namespace artillery::replication::machines {
 ///
 /// The new content is built in `<name>.artillery-staging`, and is renamed to `-staged` when it is durable. The old one
 /// stays as `-replaced` until a new one has opened; one that has not leaves as `-failed`. All functions throw.
+/// While the file `-keep` exists, the old content becomes `<name>.aside-<number>` instead of being deleted.
 /// Evidence (durable), for deleting the old content: the snapshot that has replaced it is synced, and has opened.
 class owned_directory {
 public:
@@ -32,11 +33,13 @@ public:
   void prepare();
   /// Whether the content is from a swap after which the database has never worked.
   [[nodiscard]] bool has_replaced() const { return exists(replaced_); }
-  /// Call this once the database has opened.
-  void remove_leftovers(const progress_hook& progress);
+  /// Call this once the database has opened. Returns where it has set the old content aside, or an empty text.
+  std::string remove_leftovers(const progress_hook& progress);
 
   /// Calls `fill` with an empty `staging`, and makes its content durable.
   void stage(const std::function<void()>& fill, const progress_hook& progress);
+  /// Makes the next swap keep the present content.
+  void keep_former();
   /// The database must be closed.
   void swap(const progress_hook& between_renames);
 
@@ -57,6 +60,7 @@ private:
   std::string staged_ = name_ + ".artillery-staged";
   std::string replaced_ = name_ + ".artillery-replaced";
   std::string failed_ = name_ + ".artillery-failed";
+  std::string keep_ = name_ + ".artillery-keep";
   std::unique_ptr<files> parent_;
 };
 

@@ -31,6 +31,17 @@ void visit_log_metrics(const log_driver& log, const metric_sink& visit) {
   log.visit_metrics(visit);
 }
 
+void read_log_entry(log_driver& log, std::uint64_t index, entry_handler done) {
+  const auto take_first = [done = std::move(done)](std::error_code error, std::vector<committed_entry> entries) {
+    done(error, entries.empty() ? bytes{} : entries.front().data);
+  };
+  log.put({machines::entries_call{index, 0, {take_first, log.user_executor()}}});
+}
+
+void skip_log_entry(log_driver& log, std::uint64_t index, duration timeout, skip_handler done) {
+  log.skip(index, timeout, {std::move(done), log.user_executor()});
+}
+
 replicated_log::replicated_log(replica& at, state_machine& machine, log_config config)
     : driver_{make_log_driver(host_of_replica(at), &machine, config)} {}
 
@@ -103,6 +114,11 @@ void replicated_log::start_barrier(const driver& self, duration timeout, detail:
 
 void replicated_log::start_snapshot(const driver& self, detail::completion<index_signature> done) {
   self->put({machines::snapshot_call{std::move(done)}});
+}
+
+void replicated_log::start_skip(const driver& self, std::uint64_t index, duration timeout,
+                                detail::completion<skip_signature> done) {
+  self->skip(index, timeout, std::move(done));
 }
 
 void replicated_log::start_read(const driver& self, std::uint64_t from, std::size_t bytes_max,

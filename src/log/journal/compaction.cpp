@@ -80,11 +80,8 @@ void compaction::flush(file_demand demand, applier& machine, local_log& log, con
   const bool wants_snapshot = (is_asked || (is_due && is_in_memory)) && machine.applied() > 0;
   if (!wants_snapshot && step.is_due(retries_at_)) problem_.clear();
   if (machine.is_idle() && wants_snapshot && (may_replace || snapshot.size == 0) && step.is_due(retries_at_)) {
-    next_base_ = is_in_memory ? machine.bytes_applied() : bytes_at_base_;
-    progressed_at_ = step.now;
-    is_for_backup_ = demand.is_backup;
     warn_of_readers();
-    return machine.write_snapshot(log, step);
+    return write_snapshot(demand.is_backup, machine, log, step);
   }
   if (machine.is_idle() && is_due && !is_in_memory) {
     bytes_at_base_ = machine.bytes_applied();
@@ -99,6 +96,20 @@ void compaction::flush(file_demand demand, applier& machine, local_log& log, con
   std::uint64_t last = snapshot.size == 0 ? durable : std::min(durable, snapshot.at.index);
   if (mutant(log_mutation::trims_behind_applied)) last = machine.applied();
   trim({std::min(last + 1, demand.entries_from), is_full ? 0 : std::min(kept, room_)}, log, step);
+}
+
+void compaction::flush_stopped(bool is_backup, applier& machine, local_log& log, const log_step& step) {
+  if (machine.is_writing_snapshot() || !log.is_settled() || log.stored().must_load || !step.is_due(retries_at_)) return;
+  if (!is_backup) return problem_.clear();
+  if (machine.is_resting() && machine.applied() > 0 && !log.usable_snapshot()) write_snapshot(true, machine, log, step);
+}
+
+void compaction::write_snapshot(bool is_backup, applier& machine, local_log& log, const log_step& step) {
+  if (log.stored().is_streamed) return log.change(disk::erase_snapshot{});  // an engine keeps only one state frozen
+  next_base_ = !machine.synced() && step.setup.has_directory ? machine.bytes_applied() : bytes_at_base_;
+  progressed_at_ = step.now;
+  is_for_backup_ = is_backup;
+  machine.write_snapshot(log, step);
 }
 
 /// Evidence (durable): the synced state machine or its snapshot has these entries (L5).

@@ -25,6 +25,8 @@ struct file_demand {
 class compaction {
 public:
   void flush(file_demand demand, applier& machine, local_log& log, const log_step& step);
+  /// Takes the place of `flush` while the machine has stopped at an entry. Only a backup gets a snapshot then.
+  void flush_stopped(bool is_backup, applier& machine, local_log& log, const log_step& step);
   void snapshot_written(const machine_result& result, local_log& log, time_point now);
   void snapshot_progressed(time_point now) noexcept;
   /// Deletes the entries before this one.
@@ -45,6 +47,7 @@ public:
   [[nodiscard]] const std::string& problem() const noexcept { return problem_; }
 
 private:
+  void write_snapshot(bool is_backup, applier& machine, local_log& log, const log_step& step);
   [[nodiscard]] bool must_give_up(std::uint64_t durable, const local_log& log, const log_setup& setup) const noexcept;
 
   bool is_short_of_space_ = false;   // the chain is about to refuse writes

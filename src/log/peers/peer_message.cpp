@@ -115,6 +115,11 @@ void take_witness_fields(detail::reader& body, machine_report& from) {
   from.is_contested = body.take<bool>();
 }
 
+template <class Report>
+auto numbers_of_skips(Report& all) {
+  return std::array{&all.checked_in, &all.version, &all.mark, &all.has, &all.may_have, &all.stopped_at};
+}
+
 bytes encode_whole(const peer_message& message) {
   const machine_report& from = message.from;
   std::vector<std::byte> encoded;
@@ -132,7 +137,10 @@ bytes encode_whole(const peer_message& message) {
   if (!from.is_of_0_3) put_later_fields(from, out);
   if (!from.is_of_0_3) put_transfer_fields(message, out);
   if (!from.is_of_0_3) put_witness_fields(from, out);
-  if (!from.is_of_0_3 && message.hole_bytes != 0) out.put_varint(message.hole_bytes);
+  if (!from.is_of_0_3 && (from.skips || message.hole_bytes != 0)) out.put_varint(message.hole_bytes);
+  if (!from.is_of_0_3 && from.skips) {
+    for (const std::uint64_t* number : numbers_of_skips(*from.skips)) out.put_varint(*number);
+  }
   if (message.piece.empty()) return bytes::copy(encoded);
   const auto kept = std::make_shared<const std::vector<std::byte>>(std::move(encoded));
   return bytes::over(*kept, [kept] {});
@@ -151,7 +159,8 @@ bytes encode_peer_message(const peer_message& message) {
                .digest_version = from.digest_version,
                .compares_from = from.compares_from,
                .is_follower = true,
-               .receives = from.receives};
+               .receives = from.receives,
+               .skips = from.skips};
   return encode_whole(sent);
 }
 
@@ -183,6 +192,9 @@ std::optional<peer_message> decode_peer_message(const bytes& in) {
   if (!from.is_of_0_3) take_transfer_fields(body, message);
   if (body.left() != 0) take_witness_fields(body, from);
   if (body.left() != 0) message.hole_bytes = body.take_varint();
+  if (body.left() != 0) {
+    for (std::uint64_t* number : numbers_of_skips(from.skips.emplace())) *number = body.take_varint();
+  }
   if (body.failed()) return std::nullopt;  // later releases may append fields
   return message;
 }

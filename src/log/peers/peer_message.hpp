@@ -32,6 +32,16 @@ struct term_report {
   friend bool operator==(const term_report&, const term_report&) noexcept = default;
 };
 
+/// L14: what decides whether an entry may be skipped. A follower sends it, too.
+struct skip_report {
+  std::uint64_t checked_in = 0;  ///< as in `machine_report`
+  std::uint64_t version = 0;     ///< of the `log_skips` that the node has recorded, and obeys
+  std::uint64_t mark = 0;        ///< a hash of their entries; 0: none
+  std::uint64_t has = 0;         ///< newest entry in its state machine or its snapshot
+  std::uint64_t may_have = 0;    ///< likewise, with those of a call whose outcome is not known
+  std::uint64_t stopped_at = 0;  ///< see `log_status`
+};
+
 /// What a node tells the others about its copy.
 struct machine_report {
   static constexpr std::size_t digests_max = 4;
@@ -77,6 +87,9 @@ struct machine_report {
   std::uint64_t meets_at = 0;  ///< it asks all nodes for a digest of this index; 0: none
   bool is_contested = false;   ///< see `digest_check::is_contested`
 
+  std::optional<skip_report> skips{};  ///< release 0.5 does not send it
+
+  [[nodiscard]] std::uint64_t skip_mark() const noexcept { return skips ? skips->mark : 0; }
   [[nodiscard]] duration digest_cost() const noexcept {
     constexpr std::uint64_t millis_max = 86'400'000;  // keeps the multiples of a cost in range
     return std::chrono::milliseconds{std::min(digest_millis, millis_max)};

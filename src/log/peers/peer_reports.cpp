@@ -179,6 +179,12 @@ bool peer_reports::can_any_apply() const {
   return std::ranges::any_of(peers_, [](const auto& each) { return each.second.report.can_apply; });
 }
 
+std::uint64_t peer_reports::newest_applied() const {
+  std::uint64_t newest = 0;
+  for (const auto& [node, each] : peers_) newest = std::max(newest, each.report.applied);
+  return newest;
+}
+
 bool peer_reports::is_any_comparing() const {
   return std::ranges::any_of(
       peers_, [](const auto& each) { return each.second.report.compares_from != machine_report::no_limit; });

@@ -48,16 +48,17 @@ void follower::note(const window_bounds& bounds) noexcept {
     bounds_ = bounds;
 }
 
-void follower::poll_window(const position& own, const std::optional<position>& of_machine, std::uint64_t from,
+bool follower::poll_window(const position& own, const std::optional<position>& of_machine, std::uint64_t from,
                            const log_step& step) {
-  if (polling_ != 0 || step.chain.epoch == 0) return;
+  if (polling_ != 0 || step.chain.epoch == 0) return false;
   const bool is_wanted = is_doubted_ || is_checking_again_ || checked_in_ != step.chain.epoch || has_missed(from, step);
-  if (!is_wanted || !step.is_due(polls_at_)) return;
+  if (!is_wanted || !step.is_due(polls_at_)) return false;
   if (std::exchange(is_doubted_, false)) polls_at_ = step.now + follower_pause;
   polled_in_ = step.chain.epoch;
   hinted_at_poll_ = hinted_;
   checks_machine_ = of_machine && of_machine != own && machine_checked_in_ != polled_in_;
   polling_ = ask({checks_machine_ ? *of_machine : own, from, step.setup.piece_size()}, step);
+  return true;
 }
 
 bool follower::has_missed(std::uint64_t from, const log_step& step) noexcept {

@@ -20,7 +20,8 @@ public:
   position answered(ticket which, std::error_code error, const window_page& page, const log_step& step);
   /// Queries the chain if this view has not checked the position yet, or if the window has more entries than `own`.
   /// `from`: the next entry, or 0 if this node takes none now. `of_machine`: a position to be checked first.
-  void poll_window(const position& own, const std::optional<position>& of_machine, std::uint64_t from,
+  /// Returns whether it has begun a query.
+  bool poll_window(const position& own, const std::optional<position>& of_machine, std::uint64_t from,
                    const log_step& step);
 
   void note(const window_bounds& bounds) noexcept;

@@ -56,6 +56,16 @@ std::optional<stored_snapshot> find_snapshot(files& folder, const std::string& n
   }
 }
 
+bool has_mark(files& folder, const std::string& root, const char* mark) {
+  return is_root(root) && folder.examine(root + mark).what == file_facts::kind::file;
+}
+
+void set_mark(files& folder, const std::string& root, const char* mark) {
+  folder.append(root + mark, {});
+  folder.sync(root + mark);
+  folder.sync(root);
+}
+
 void write_snapshot_reference(files& folder, const std::string& name, const stored_snapshot& to) {
   folder.append(name, encode_reference(to));
   folder.sync(name);

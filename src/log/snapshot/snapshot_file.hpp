@@ -33,6 +33,12 @@ inline constexpr const char* received = "received-";
 inline constexpr const char* erased = "erased-";
 }  // namespace root_prefixes
 
+/// Empty files in the folder of a snapshot.
+namespace root_marks {
+inline constexpr const char* streamed = "/streamed";  ///< some of its files exist only while the database is open
+inline constexpr const char* taken = "/taken";        ///< a load has linked files that the database will change
+}  // namespace root_marks
+
 struct stored_snapshot {
   snapshot_info info{};
   std::string root{};  ///< the name of its folder, or else of its file
@@ -48,6 +54,9 @@ inline constexpr std::size_t snapshot_trailer_size = 12;
 /// Reads only header and trailer. Returns nothing if they are damaged, or the file is missing.
 [[nodiscard]] std::optional<snapshot_info> read_snapshot_info(files& folder, const std::string& name);
 [[nodiscard]] std::optional<stored_snapshot> find_snapshot(files& folder, const std::string& name);
+/// Whether a snapshot with a folder has this one of the `root_marks`.
+[[nodiscard]] bool has_mark(files& folder, const std::string& root, const char* mark);
+void set_mark(files& folder, const std::string& root, const char* mark);
 /// Writes and syncs the new file of a snapshot with a folder.
 void write_snapshot_reference(files& folder, const std::string& name, const stored_snapshot& to);
 /// Returns a name that is not in use.

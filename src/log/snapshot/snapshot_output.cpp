@@ -43,6 +43,25 @@ std::string snapshot_output::folder() {
   return folder_.path_of(root_ + part_names::folder);
 }
 
+std::string snapshot_output::make_folder() {
+  std::string path = folder();
+  folder_.make_folder(root_ + part_names::folder);
+  return path;
+}
+
+void snapshot_output::clear_folder() {
+  remove_tree(folder_, root_ + part_names::folder, {});
+}
+
+std::string snapshot_output::add_placeholder(const std::string& name) {
+  std::string whole = root_ + part_names::folder + '/' + name;
+  if (folder_.examine(whole).what != file_facts::kind::missing)
+    refuse(whole, "exists already, so it cannot be streamed. Give each file its own name");
+  if (!has_mark(folder_, root_, root_marks::streamed)) set_mark(folder_, root_, root_marks::streamed);
+  folder_.append(whole, {});
+  return whole;
+}
+
 void snapshot_output::finish(const progress_hook& progress) {
   const std::uint64_t size = written_ + buffer_.size() + snapshot_trailer_size;
   const std::uint32_t checksum = detail::crc32c(buffer_, checksum_);

@@ -21,6 +21,12 @@ public:
   void write(bytes_view data);
   /// See `snapshot_writer::folder`.
   [[nodiscard]] std::string folder();
+  /// Creates that folder, and returns its path.
+  [[nodiscard]] std::string make_folder();
+  /// Removes it with its content.
+  void clear_folder();
+  /// Creates the empty file in it that stands for a streamed one. Returns its name in the log's folder.
+  [[nodiscard]] std::string add_placeholder(const std::string& name);
   [[nodiscard]] bool has_folder() const noexcept { return !root_.empty(); }
   /// Completes and syncs the snapshot. Reads each file of its folder once.
   void finish(const progress_hook& progress = [] {});

@@ -63,6 +63,8 @@ peer_message::kind donor::serve_snapshot(std::uint64_t caller, const peer_messag
     problem_until_ = step.now + transfer_contact_time;
     return report;
   }
+  // L14: the receiver's record must describe the state that it gets.
+  if (request.from.skip_mark() != own.skip_mark() && !mutant(log_mutation::donor_ignores_skips)) return report;
   const std::uint64_t offset = request.snapshot == held ? request.offset : 0;
   // No transfer begins with a snapshot that is about to be replaced.
   if (!held || held->at.index < request.index || (offset == 0 && supply == snapshot_supply::in_progress)) {

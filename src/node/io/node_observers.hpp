@@ -10,6 +10,7 @@
 #include "artillery/metrics.hpp"
 #include "artillery/node/types.hpp"
 #include "artillery/replication/log_types.hpp"
+#include "replication/interface/io/log_figures.hpp"
 
 namespace artillery::detail {
 
@@ -43,6 +44,8 @@ public:
   struct log_source {
     std::function<std::optional<replication::log_status>()> status;
     std::function<void(const metric_sink&)> visit_metrics;
+    std::function<void(std::uint64_t index, replication::entry_handler)> read;
+    std::function<void(std::uint64_t index, duration timeout, replication::skip_handler)> skip;
   };
 
   /// Returns false if the node has ended.

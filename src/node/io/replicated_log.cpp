@@ -6,6 +6,7 @@
 #include "artillery/node/backup.hpp"
 #include "artillery/replication/replicated_log.hpp"
 #include "node/io/node_driver.hpp"
+#include "node/known_nodes.hpp"
 #include "replication/interface/io/embedding.hpp"
 #include "replication/interface/io/log_figures.hpp"
 
@@ -25,12 +26,19 @@ std::string objection_to_log(const detail::node_modules& modules) {
   return "a replicated_log copies the whole state, so it needs the role `replica`, also with `expect` 0: " + of_role;
 }
 
-replication::log_host host_of_node(const detail::node_modules& modules) {
+replication::log_host host_of_node(detail::node_impl& node) {
+  const detail::node_modules& modules = node.modules();
   const node_config& config = modules.config;
   replication::log_host host{.executor = modules.executor, .log = config.log, .problem = objection_to_log(modules)};
   if (!host.problem.empty()) return host;
   host.snapshot_directory = config.snapshot_directory;
   host.node_directory = config.directory;
+  host.members = [weak = node.weak_from_this()] {
+    const auto alive = weak.lock();
+    if (alive == nullptr || !alive->modules().cluster) return std::vector<replication::known_node>{};
+    const membership::cluster& cluster = *alive->modules().cluster;
+    return detail::known_nodes_of(cluster.members(), cluster.self().id);
+  };
   host.own = modules.replica.get();
   host.calls = modules.calls;
   host.port = modules.log_port;
@@ -47,23 +55,31 @@ detail::node_observers::log_source source_of(const std::weak_ptr<replication::lo
   const auto visit_metrics = [log](const metric_sink& visit) {
     if (const auto alive = log.lock()) replication::visit_log_metrics(*alive, visit);
   };
-  return {status, visit_metrics};
+  const auto read = [log](std::uint64_t index, replication::entry_handler done) {
+    const auto alive = log.lock();
+    alive ? replication::read_log_entry(*alive, index, std::move(done)) : done(errc::not_running, {});
+  };
+  const auto skip = [log](std::uint64_t index, duration timeout, replication::skip_handler done) {
+    const auto alive = log.lock();
+    alive ? replication::skip_log_entry(*alive, index, timeout, std::move(done)) : done(errc::not_running, {});
+  };
+  return {status, visit_metrics, read, skip};
 }
 
 }  // namespace
 
 replication::replicated_log::replicated_log(node& at, state_machine& machine, log_config config)
-    : driver_{make_log_driver(host_of_node(at.impl_->modules()), &machine, config)} {
+    : driver_{make_log_driver(host_of_node(*at.impl_), &machine, config)} {
   at.impl_->observers().set_replicated_log(source_of(driver_));
 }
 
 replication::replicated_log::replicated_log(node& at, disk_state_machine& machine, log_config config)
-    : driver_{make_log_driver(host_of_node(at.impl_->modules()), machine, config)} {
+    : driver_{make_log_driver(host_of_node(*at.impl_), machine, config)} {
   at.impl_->observers().set_replicated_log(source_of(driver_));
 }
 
 replication::replicated_log::replicated_log(node& at, log_config config)
-    : driver_{make_log_driver(host_of_node(at.impl_->modules()), nullptr, config)} {
+    : driver_{make_log_driver(host_of_node(*at.impl_), nullptr, config)} {
   at.impl_->observers().set_replicated_log(source_of(driver_));
 }
 

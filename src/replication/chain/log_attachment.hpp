@@ -22,6 +22,11 @@ public:
     copy_ = copy;
   }
   [[nodiscard]] bool is_attached() const noexcept { return is_attached_; }
+  /// Returns nothing while a log runs.
+  [[nodiscard]] std::optional<machines::log_absence> absence() const noexcept {
+    if (is_attached_) return std::nullopt;
+    return copy_.has_entries ? machines::log_absence::has_entries : machines::log_absence::has_no_entries;
+  }
   void set_awaited(bool is_awaited) noexcept { is_awaited_ = is_awaited; }
   [[nodiscard]] bool is_awaited() const noexcept { return is_attached_ && is_awaited_; }
   /// L11: whether the log needs a later view for its next term.

@@ -36,6 +36,11 @@ void send_request(std::uint64_t stream, bytes request, const caller_step& step) 
   step.out.send(connection::stream(stream), step.scratch.header, step.scratch.body);
 }
 
+call_message refusal_without_log(machines::log_absence absence) {
+  const std::byte payload{std::to_underlying(absence)};
+  return {.status = reply_status::not_serving, .payload = bytes::copy(bytes_view{&payload, 1})};
+}
+
 }  // namespace
 
 // --- the caller ---
@@ -140,7 +145,8 @@ void incoming_calls::accept(std::uint64_t stream, const replica_step& step) {
   step.send_encoded(stream);
 }
 
-void incoming_calls::receive(std::uint64_t stream, const bytes& message, bool has_log, const replica_step& step) {
+void incoming_calls::receive(std::uint64_t stream, const bytes& message, std::optional<machines::log_absence> absence,
+                             const replica_step& step) {
   const auto found = streams_.find(stream);
   if (found == streams_.end()) return;
   const auto request = take_call(message, step.counters.malformed);
@@ -149,7 +155,7 @@ void incoming_calls::receive(std::uint64_t stream, const bytes& message, bool ha
     return step.out.close(stream);
   }
   found->second.active_at = step.now;
-  if (!has_log) return step.send(stream, call_message{.status = reply_status::not_serving});
+  if (absence) return step.send(stream, refusal_without_log(*absence));
   found->second.caller = ++last_caller_;
   step.out.called(last_caller_, request->payload);
 }
@@ -163,9 +169,9 @@ void incoming_calls::reply(std::uint64_t caller, bytes answer, const replica_ste
   step.send(found->first, call_message{.payload = std::move(answer)});
 }
 
-void incoming_calls::refuse_open(const replica_step& step) {
+void incoming_calls::refuse_open(machines::log_absence absence, const replica_step& step) {
   for (auto& [number, each] : streams_) {
-    if (std::exchange(each.caller, 0) != 0) step.send(number, call_message{.status = reply_status::not_serving});
+    if (std::exchange(each.caller, 0) != 0) step.send(number, refusal_without_log(absence));
   }
 }
 

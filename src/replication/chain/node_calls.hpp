@@ -11,6 +11,7 @@
 #include "artillery/effects.hpp"
 #include "base/state_hash.hpp"
 #include "replication/chain/call_effects.hpp"
+#include "replication/log_format/window.hpp"
 #include "replication/wire/message.hpp"
 
 // Calls between the nodes of a chain (docs/internals/wire-format.md, "Calls"). A stream carries one call at a time, and
@@ -80,10 +81,12 @@ public:
   [[nodiscard]] bool has(std::uint64_t stream) const noexcept { return streams_.contains(stream); }
   /// Sends the welcome.
   void accept(std::uint64_t stream, const replica_step& step);
-  void receive(std::uint64_t stream, const bytes& message, bool has_log, const replica_step& step);
+  /// `absence`: set if this node runs no log.
+  void receive(std::uint64_t stream, const bytes& message, std::optional<machines::log_absence> absence,
+               const replica_step& step);
   void reply(std::uint64_t caller, bytes answer, const replica_step& step);
   /// Answers the open calls: this node runs no log any more.
-  void refuse_open(const replica_step& step);
+  void refuse_open(machines::log_absence absence, const replica_step& step);
   void note_progress(std::uint64_t stream, time_point now) noexcept;
   void forget(std::uint64_t stream) { streams_.erase(stream); }
   void close_all(const replica_step& step);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -24,6 +25,32 @@ struct log_term {
   friend bool operator==(const log_term&, const log_term&) noexcept = default;
 };
 
+/// L14: the entries that no state machine applies.
+struct log_skips {
+  /// They are part of each append's record.
+  static constexpr std::size_t count_max = 256;
+
+  std::uint64_t version = 0;             ///< rises with each change; 0: there never was one
+  std::uint64_t held = 0;                ///< a skip of this entry is being decided; 0: none
+  std::vector<std::uint64_t> entries{};  ///< in ascending order
+
+  [[nodiscard]] bool has(std::uint64_t index) const noexcept { return std::ranges::binary_search(entries, index); }
+  friend bool operator==(const log_skips&, const log_skips&) noexcept = default;
+};
+
+/// L14: a compare-and-swap of `log_skips`. Another version is `errc::log_moved`.
+struct skip_change {
+  enum class kind : std::uint8_t {
+    hold,    ///< the state machines wait before the entry
+    skip,    ///< of the held entry; it counts only in the view `log_append::stored_in`
+    release  ///< they may apply it again
+  };
+
+  kind what = kind::hold;
+  std::uint64_t version = 0;
+  std::uint64_t index = 0;
+};
+
 struct window_bounds {
   position last{};               ///< all 0 if the chain has no log yet
   std::uint64_t first = 1;       ///< oldest entry in the window
@@ -33,6 +60,7 @@ struct window_bounds {
   std::uint64_t batches = 0;     ///< their number
   std::uint64_t adopted_at = 0;  ///< L12: the log began with a state at this index; 0: it began empty
   log_term term{};
+  log_skips skips{};
 };
 
 /// The write. The head first erases old batches, also if it then refuses the entries with `errc::busy`.
@@ -65,8 +93,10 @@ struct log_append {
   /// with the same id and index succeeds; any other log answers `errc::log_moved`. It excludes entries.
   std::uint64_t adopted_index = 0;
 
-  /// See `submit_options`. A head before release 0.6 cannot decode an append that has it.
-  bool frees_space = false;
+  // A head before release 0.6 cannot decode an append with any of the following.
+
+  bool frees_space = false;           ///< see `submit_options`
+  std::optional<skip_change> skip{};  ///< it excludes entries
 };
 
 struct append_outcome {
@@ -90,7 +120,12 @@ struct window_page {
   std::uint64_t epoch = 0;       ///< of the view in which it was read
   bool has_position = false;     ///< `window_query::own` is a position of this log
   std::vector<batch> batches{};  ///< none if the window lacks the entry
+  /// With `has_position`: only its index could be checked, since its log or its epoch is not known.
+  bool is_position_doubtful = false;
 };
+
+/// L14: the payload with which a replica without a log refuses a call. Releases before 0.6 send none.
+enum class log_absence : std::uint8_t { has_no_entries, has_entries };
 
 /// What a log reports to the replica of its node.
 struct copy_facts {

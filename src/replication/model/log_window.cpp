@@ -11,6 +11,7 @@
 
 #include "base/codec/crc32c.hpp"
 #include "replication/log_format/mutant.hpp"
+#include "replication/log_format/skips_codec.hpp"
 #include "replication/model/draft.hpp"
 #include "replication/model/look_up.hpp"
 #include "replication/model/model_fields.hpp"
@@ -66,7 +67,8 @@ private:
 };
 
 /// With a term or an adoption, the row has 0 in the place of `first`, and the newer fields after that. Release 0.3
-/// cannot read such a row. So as a head it appends nothing, and cannot drop the term.
+/// cannot read such a row. So as a head it appends nothing, and cannot drop the term. A second 0 precedes the skips,
+/// and keeps releases before 0.6 from applying a skipped entry in the same way.
 std::optional<machines::window_bounds> take_window_bounds(reader& body) noexcept {
   machines::window_bounds row;
   row.last.log = body.take<std::uint64_t>();
@@ -76,6 +78,10 @@ std::optional<machines::window_bounds> take_window_bounds(reader& body) noexcept
     row.term = {body.take<std::uint64_t>(), body.take_node_id(), body.take<std::uint64_t>()};
     row.first = body.take_varint();
   }
+  if (row.first == 0) {
+    row.skips = machines::take_skips(body);
+    row.first = body.take_varint();
+  }
   for (std::uint64_t* each : {&row.weight, &row.batches, &row.kept_from}) *each = body.take_varint();
   row.has_machines = body.take<bool>();
   return body.failed() || row.first == 0 || row.first > row.last.index + 1 ? std::nullopt : std::optional{row};
@@ -83,12 +89,13 @@ std::optional<machines::window_bounds> take_window_bounds(reader& body) noexcept
 
 bytes encode_window_bounds(const machines::window_bounds& bounds, const recent_origins& origins) {
   std::vector<std::byte> row;
-  detail::direct_writer out{row, (14 + 2 * recent_origins::count_max) * varint_size_max};
+  detail::direct_writer out{row, (18 + 2 * recent_origins::count_max + bounds.skips.entries.size()) * varint_size_max};
   out.put_u64(bounds.last.log).put_varint(bounds.last.epoch).put_varint(bounds.last.index);
-  if (bounds.term.number != 0 || bounds.adopted_at != 0) {
+  if (bounds.term.number != 0 || bounds.adopted_at != 0 || bounds.skips.version != 0) {
     out.put_varint(0).put_varint(bounds.adopted_at).put_u64(bounds.term.number);
     out.put_u64(bounds.term.leader.high).put_u64(bounds.term.leader.low).put_u64(bounds.term.submitter);
   }
+  if (bounds.skips.version != 0) machines::put_skips(bounds.skips, out.put_varint(0));
   out.put_varint(bounds.first).put_varint(bounds.weight).put_varint(bounds.batches).put_varint(bounds.kept_from);
   out.put(static_cast<std::uint8_t>(bounds.has_machines));
   origins.encode(out);
@@ -158,6 +165,25 @@ void begin_term(const machines::log_append& plan, std::uint64_t epoch, machines:
   if (plan.term != newest.number) throw plan_refused{{errc::not_leader, "another term has begun"}};
   if (plan.stored_in != epoch) throw plan_refused{{errc::busy, "the candidate does not know the newest view"}};
   newest = {std::max(newest.number + 1, epoch), plan.candidate, plan.origin.submitter};
+}
+
+/// L14. The sender of a skip has asked the nodes of its view, so it counts in no other one.
+/// Evidence (consent): an operator has asked for the skip, and each node has confirmed this hold.
+void change_skips(const machines::log_append& plan, std::uint64_t epoch, machines::window_bounds& bounds) {
+  using enum machines::skip_change::kind;
+  const machines::skip_change change = plan.skip.value_or(machines::skip_change{});
+  machines::log_skips& skips = bounds.skips;
+  if (change.version != skips.version || (change.what != hold && change.index != skips.held))
+    throw plan_refused{{errc::log_moved, "another node has changed the skipped entries"}};
+  const std::uint64_t newest = skips.entries.empty() ? 0 : skips.entries.back();
+  if (!bounds.has_machines || change.index <= newest || change.index > bounds.last.index ||
+      skips.entries.size() >= machines::log_skips::count_max)
+    throw plan_refused{{errc::invalid_argument, "entry " + std::to_string(change.index) + " cannot be skipped"}};
+  if (change.what == skip && plan.stored_in != epoch)
+    throw plan_refused{{errc::busy, "the sender does not know the newest view"}};
+  if (change.what == skip) skips.entries.push_back(change.index);
+  skips.held = change.what == hold ? change.index : 0;
+  ++skips.version;
 }
 
 /// L4. A report of another view may not cover the replicas of this one.
@@ -272,6 +298,18 @@ void look_up_batches(const machines::window_query& asked, const machines::window
   }
 }
 
+/// The answers to a query's position. Releases before 0.6 take the last one for `found`.
+enum class position_check : std::uint8_t { lost, found, doubtful };
+
+position_check check_position(const machines::position& own, const machines::window_bounds& bounds,
+                              const bytes& starts) {
+  if (!is_on_log(own, bounds.last, starts)) return position_check::lost;
+  // The id of an adopted log is drawn for one state, so that needs no epoch.
+  const bool has_epoch = own.index == bounds.adopted_at || (own.epoch != 0 && epoch_of_entry(own.index, starts) != 0);
+  const bool is_known = own.index == 0 || own == bounds.last || (own.log != 0 && has_epoch);
+  return is_known ? position_check::found : position_check::doubtful;
+}
+
 /// Whether a head of release 0.3 has met a newer append or a newer row. Only its texts show that.
 bool is_refusal_of_0_3(const objection& why) {
   return why.text.starts_with("the head's store has lost or damaged the bounds") ||
@@ -315,6 +353,7 @@ std::optional<machines::window_page> window_page_of(const query_result& result) 
   const auto bounds = rows.front().value ? decode_window_bounds(*rows.front().value) : machines::window_bounds{};
   if (!bounds) return std::nullopt;
   machines::window_page page{.bounds = *bounds, .epoch = result.found.as_of.epoch, .has_position = result.count != 0};
+  page.is_position_doubtful = result.count == std::to_underlying(position_check::doubtful);
   page.batches.reserve(rows.size() - 1);
   for (auto row = rows.begin() + 1; row != rows.end(); ++row) {
     auto next = machines::decode_batch(row->value.value_or(bytes{}));
@@ -362,6 +401,8 @@ plan_outcome append_to_window(const machines::log_append& plan, const head_state
     begin_term(plan, on.next.epoch, bounds->term);
   } else if (plan.adopted_index != 0) {
     adopt_state(plan, on, *bounds, into);
+  } else if (plan.skip) {
+    change_skips(plan, on.next.epoch, *bounds);
   }
   constexpr std::size_t usual_effects = 4;
   into.effects.reserve(usual_effects);
@@ -372,7 +413,7 @@ plan_outcome append_to_window(const machines::log_append& plan, const head_state
   if (!plan.packed.empty() && !outcome.refusal) origins.add(plan.origin);
   const bool trims = !outcome.refusal && plan.kept_from > bounds->kept_from;
   if (trims) bounds->kept_from = plan.kept_from;
-  if (trims || begins_term || !into.effects.empty())
+  if (trims || begins_term || plan.skip || !into.effects.empty())
     put_window_row(window_bounds_key, encode_window_bounds(*bounds, origins), into);
   return outcome;
 }
@@ -388,7 +429,7 @@ void look_up_window(const machines::window_query& asked, const look_up_context& 
   const stored starts = asked.own == bounds->last
                             ? stored{}
                             : in.objects.fetch_at(reserved_key(reserved_kind::epochs).text(), in.watermark);
-  into.result.count = is_on_log(asked.own, bounds->last, starts.value.value_or(bytes{})) ? 1 : 0;
+  into.result.count = std::to_underlying(check_position(asked.own, *bounds, starts.value.value_or(bytes{})));
   if (bounds->first <= asked.from && asked.from <= bounds->last.index) look_up_batches(asked, *bounds, in, into.result);
 }
 

@@ -20,6 +20,7 @@ constexpr std::uint8_t log_append_kind = 9;
 /// The flags in the byte after that kind.
 constexpr unsigned has_machines_flag = 1;
 constexpr unsigned frees_space_flag = 2;
+constexpr unsigned skip_flag = 4;
 /// `log_append::after` is sent as a `kept_from` beyond any log. So a head of release 0.3 refuses the append by a
 /// record, which holds for all attempts (R10). If it could not decode the plan, the outcome after a failover would be
 /// unknown.
@@ -177,12 +178,15 @@ bytes plan_with_kind(std::size_t kind, const machines::log_append& plan) {
   const std::vector<std::byte> extension = extension_of(plan, kept_from);
   if (!extension.empty()) kept_from = extended_append_mark;
   std::vector<std::byte> start;
-  detail::direct_writer out{start, 9 * varint_size_max + extension.size()};
-  const unsigned flags = (plan.has_machines ? has_machines_flag : 0) | (plan.frees_space ? frees_space_flag : 0);
+  detail::direct_writer out{start, 12 * varint_size_max + extension.size()};
+  const unsigned flags = (plan.has_machines ? has_machines_flag : 0) | (plan.frees_space ? frees_space_flag : 0) |
+                         (plan.skip ? skip_flag : 0);
   out.put(static_cast<std::uint8_t>(kind)).put(static_cast<std::uint8_t>(flags));
   for (const std::uint64_t each :
        {plan.log, plan.origin.submitter, plan.origin.number, kept_from, plan.stored, plan.stored_in, plan.kept_weight})
     out.put_varint(each);
+  if (plan.skip)
+    out.put(std::to_underlying(plan.skip->what)).put_varint(plan.skip->version).put_varint(plan.skip->index);
   out.put_varint(extension.size() + plan.packed.size()).finish();
   start.insert(start.end(), extension.begin(), extension.end());
   const std::size_t size = start.size() + plan.packed.size();
@@ -193,13 +197,16 @@ bytes plan_with_kind(std::size_t kind, const machines::log_append& plan) {
 
 machines::log_append take_log_append(reader& in, const bytes& whole) noexcept {
   const unsigned flags = in.take<std::uint8_t>();
-  if (flags > (has_machines_flag | frees_space_flag)) in.fail();
+  if (flags > (has_machines_flag | frees_space_flag | skip_flag)) in.fail();
   machines::log_append plan{.has_machines = (flags & has_machines_flag) != 0,
                             .frees_space = (flags & frees_space_flag) != 0};
   for (std::uint64_t* each : {&plan.log, &plan.origin.submitter, &plan.origin.number, &plan.kept_from, &plan.stored,
                               &plan.stored_in, &plan.kept_weight})
     *each = in.take_varint();
+  if ((flags & skip_flag) != 0)
+    plan.skip = {static_cast<machines::skip_change::kind>(in.take<std::uint8_t>()), in.take_varint(), in.take_varint()};
   plan.packed = take_slice(in, whole, in.left());
+  if (plan.skip && (plan.skip->what > machines::skip_change::kind::release || !plan.packed.empty())) in.fail();
   if (!plan.packed.empty() && plan.kept_from == extended_append_mark && !take_extension(plan)) in.fail();
   if (!plan.packed.empty() && plan.kept_from > predecessor_offset)
     plan.after = std::exchange(plan.kept_from, 0) - predecessor_offset;

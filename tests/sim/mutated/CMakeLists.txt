@@ -49,7 +49,8 @@ endforeach()
 # Likewise, the parts of the replicated log whose mutants have scenarios. The plain ones share a translation unit with
 # code that the program needs, so both are linked, and the linker takes the first definition.
 set(sources log_core.cpp append/leadership.cpp apply/adoption.cpp apply/applier.cpp apply/machine_worker.cpp
-            digest/digest_check.cpp digest/witnesses.cpp)
+            apply/crash_watch.cpp digest/digest_check.cpp digest/witnesses.cpp files/disk_worker.cpp
+            skip/known_skips.cpp skip/skip_call.cpp skip/skip_poll.cpp transfer/donor.cpp)
 list(TRANSFORM sources PREPEND "${PROJECT_SOURCE_DIR}/src/log/")
 add_library(artillery_mutated_log_core OBJECT EXCLUDE_FROM_ALL ${sources})
 target_compile_definitions(artillery_mutated_log_core PUBLIC ARTILLERY_MUTANTS)

@@ -100,10 +100,11 @@ inline node_world::watched& start_with_snapshots_in(const std::string& snapshots
   return of.all.start(config);
 }
 
-/// A `file_engine` and its log.
-struct running_engine {
-  running_engine(node_world::storing_nodes& of, artillery::node& at, const fs::path& path,
-                 const log_config& config = small_log, const std::function<void(file_engine&)>& prepare = {})
+/// An engine and its log.
+template <class Engine>
+struct running {
+  running(node_world::storing_nodes& of, artillery::node& at, const fs::path& path,
+          const log_config& config = small_log, const std::function<void(Engine&)>& prepare = {})
       : nodes{of}, engine{path}, log{at, engine, config} {
     if (prepare) prepare(engine);
     log.async_run(ended);
@@ -129,6 +130,11 @@ struct running_engine {
     log.async_snapshot(done);
     return done.error();
   }
+  std::error_code back_up(artillery::node& at, const std::string& file) {
+    const auto [error, made] = nodes.all.result_of<backup_info>([&](auto done) { at.async_back_up(file, done); });
+    UNSCOPED_INFO(made.problem);
+    return error;
+  }
   bool reports(const std::string& text) {
     return nodes.all.until([&] { return log.status().problem.find(text) != std::string::npos; });
   }
@@ -139,8 +145,9 @@ struct running_engine {
 
   node_world::storing_nodes& nodes;
   log_answer<> ended{nodes.all.context};
-  file_engine engine;
+  Engine engine;
   replicated_log log;
 };
+using running_engine = running<file_engine>;
 
 }  // namespace engine_tests

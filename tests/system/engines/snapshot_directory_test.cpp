@@ -1,12 +1,11 @@
 // Snapshots outside the node's directory.
-#include <sched.h>
 #include <sys/mount.h>
 
 #include "log/io/file_copy.hpp"
 #include "log/io/linked_directory.hpp"
 #include "log/io/owned_directory.hpp"
 #include "net/file/temporary_folder.hpp"
-#include "system/engines/file_engine.hpp"
+#include "system/engines/small_disk.hpp"
 
 namespace engine_tests {
 namespace {
@@ -21,21 +20,6 @@ std::uintmax_t bytes_in(const fs::path& directory, std::string_view prefix = {})
   }
   return sum;
 }
-
-/// A small file system that only this process sees. It needs root.
-struct small_disk {
-  explicit small_disk(std::string at, const char* size = "size=1m") : path{std::move(at)} {
-    fs::create_directory(path);
-    exists = ::unshare(CLONE_NEWNS) == 0 && ::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
-             ::mount("none", path.c_str(), "tmpfs", 0, size) == 0;
-  }
-  small_disk(const small_disk&) = delete;
-  small_disk& operator=(const small_disk&) = delete;
-  ~small_disk() { ::umount2(path.c_str(), MNT_DETACH); }
-
-  std::string path;
-  bool exists = false;
-};
 
 }  // namespace
 
@@ -106,10 +90,7 @@ TEST_CASE("a missing snapshot directory is refused at the start, and reported if
 TEST_CASE("a full disk for snapshots is reported before one is needed, and leaves the database untouched") {
   const support::scratch_directory folder;
   const small_disk disk{folder.file("small")};
-  if (!disk.exists) {
-    WARN("skipped: no permission to mount a file system");
-    return;
-  }
+  if (disk.is_missing()) return;
   const bool is_of_database = GENERATE(false, true);
   node_world::storing_nodes of;
   artillery::node& host = *start_with_snapshots_in(is_of_database ? "" : disk.path, of, "a", 1).node;
@@ -177,23 +158,15 @@ TEST_CASE("a sparse file that is larger than the disks reaches a new node with i
   node_world::storing_nodes of;
   const small_disk first{of.folder("a"), "size=48m"};
   const small_disk second{of.folder("b"), "size=48m"};
-  if (!second.exists) {
-    WARN("skipped: no permission to mount a file system");
-    return;
-  }
-  const auto start = [&](const small_disk& on) -> artillery::node& {
-    node_config config = of.all.config(2);
-    config.directory = on.path + "/node";
-    return *of.all.start(config).node;
-  };
+  if (second.is_missing()) return;
   constexpr std::uintmax_t size = std::uintmax_t{64} << 20U;
   replace_file(first.path + "/db/rows.table", "\nrows");
   replace_file(first.path + "/db/map", "start");
   fs::resize_file(first.path + "/db/map", size / 2 + 1);
   std::ofstream{first.path + "/db/map", std::ios::app} << "middle";
   fs::resize_file(first.path + "/db/map", size);
-  running_engine a{of, start(first), first.path + "/db", {.adopt = true}};
-  running_engine b{of, start(second), second.path + "/db", log_config{}};
+  running_engine a{of, first.start(of, 2), first.path + "/db", {.adopt = true}};
+  running_engine b{of, second.start(of, 2), second.path + "/db", log_config{}};
   REQUIRE(of.all.until([&] { return b.log.status().snapshots_loaded == 1; }));
   CHECK(b.read() == "rows");
   CHECK((text_of(second.path + "/db/map") == text_of(first.path + "/db/map")));
@@ -203,14 +176,9 @@ TEST_CASE("a sparse file that is larger than the disks reaches a new node with i
 TEST_CASE("a database that leaves no room for a snapshot is reported, and a copy stops before the disk is full") {
   node_world::storing_nodes of;
   const small_disk disk{of.folder("disk"), "size=64m"};
-  if (!disk.exists) {
-    WARN("skipped: no permission to mount a file system");
-    return;
-  }
-  node_config config = of.all.config(1);
-  config.directory = disk.path + "/node";
+  if (disk.is_missing()) return;
   replace_file(disk.path + "/db/pages", std::string(std::size_t{34} << 20U, 'x'));
-  running_engine one{of, *of.all.start(config).node, disk.path + "/db"};
+  running_engine one{of, disk.start(of, 1), disk.path + "/db"};
   one.write("a");
   CHECK(one.reports("too little space for a snapshot of the database"));
   CHECK(one.snapshot() == std::errc::no_space_on_device);
@@ -221,13 +189,8 @@ TEST_CASE("a database that leaves no room for a snapshot is reported, and a copy
 TEST_CASE("on a full disk, only an entry that frees space is accepted") {
   node_world::storing_nodes of;
   const small_disk disk{of.folder("disk"), "size=64m"};
-  if (!disk.exists) {
-    WARN("skipped: no permission to mount a file system");
-    return;
-  }
-  node_config config = of.all.config(1);
-  config.directory = disk.path + "/node";
-  running_engine one{of, *of.all.start(config).node, disk.path + "/db"};
+  if (disk.is_missing()) return;
+  running_engine one{of, disk.start(of, 1), disk.path + "/db"};
   one.write("a");
   replace_file(disk.path + "/filler", std::string(fs::space(disk.path).available - (std::size_t{6} << 20U), 'x'));
   const auto submit = [&](const submit_options& options) {
@@ -248,10 +211,7 @@ TEST_CASE("a mount inside the database's directory is a critical finding") {
   node_world::storing_nodes of;
   fs::create_directories(of.folder("db"));
   const small_disk inner{of.folder("db/wal")};
-  if (!inner.exists) {
-    WARN("skipped: no permission to mount a file system");
-    return;
-  }
+  if (inner.is_missing()) return;
   artillery::node& host = *of.start("a", 1).node;
   running_engine one{of, host, of.folder("db")};
   one.write("a");

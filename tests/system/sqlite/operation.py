@@ -65,6 +65,18 @@ def restart(node):
     status(node)
 
 
+def show_entries(node):
+    """An applied entry can be shown, but not skipped."""
+    node.repeat("INSERT INTO ballast VALUES ('shown')")
+    index = str(status(node)["log"]["applied"])
+    entry = json.loads(at(node, "log", "show", index, "-o", "json"))
+    check(entry["data"] == at(node, "log", "show", index, "--raw") and not entry["skipped"], f"it shows {entry}")
+    socket = ("--socket", node.directory / "admin.sock")
+    run(sys.argv[2], "log", "skip", index, *socket, codes=(8,))
+    refusal = run(sys.argv[2], "log", "skip", index, "--yes", *socket, codes=(1,)).stderr
+    check(f"has applied entry {index}" in refusal, f"the skip ends with {refusal}")
+
+
 def commands(nodes):
     """Yields the name of each step when it is over."""
     a, b, c = nodes
@@ -73,6 +85,7 @@ def commands(nodes):
         wait_until("the status shows the log",
                    lambda: (log := status(node)["log"])["state"] == "complete" and log["applied"])
     check("log.applied" in at(a, "status", "--counters", "-o", "json"), "the metrics lack the log")
+    show_entries(a)
     back_up(b)
     yield "a backup"
     replace(c, a)

@@ -34,6 +34,9 @@ struct listed_effects final : logs::log_effects {
   void barrier_passed(logs::ticket request, std::error_code /*error*/, std::uint64_t /*index*/) override {
     add("answer", request);
   }
+  void skip_ended(logs::ticket request, std::error_code /*error*/, std::string /*problem*/) override {
+    add("answer", request);
+  }
   void entries_read(logs::ticket request, std::error_code /*error*/,
                     std::vector<replication::committed_entry> /*entries*/) override {
     add("answer", request);

@@ -10,14 +10,13 @@
 #include <vector>
 
 #include "artillery/replication/state_machine.hpp"
-#include "log/apply/machine_worker.hpp"
 #include "worlds/log/state_folder.hpp"
 #include "worlds/nodes/machine.hpp"
 
 namespace artillery::sim {
 
 /// The state machine of a simulated node. The result of an entry is the hash of the state after it.
-class hashing_machine final : public replication::state_machine, public replication::machines::database_guard {
+class hashing_machine final : public replication::state_machine {
 public:
   explicit hashing_machine(machine& on) : on_{on}, state_{on.directory.entries.written} {
     if (on.log.adopts && on.log.kind == log_kind::in_memory) state_ = on.log.imported;
@@ -28,7 +27,7 @@ public:
   [[nodiscard]] const hashed_state& state() const noexcept { return state_; }
   /// Leaves what an interrupted `load_snapshot` may leave: the index without the data.
   void load_half(std::uint64_t index) {
-    if (guard() != nullptr) return;
+    if (on_.log.is_database) return;
     store({index, 0});
     on_.directory.entries.synced = on_.directory.entries.written;
   }
@@ -36,7 +35,9 @@ public:
   void apply(std::span<const replication::committed_entry> entries, std::vector<bytes>& results) override {
     if (on_.log.commits_groups) check_transaction(entries);
     for (const replication::committed_entry& each : entries) {
-      if (on_.ailments.throws || on_.ailments.lacks_space || on_.ailments.throws_at == each.index) {
+      const bool is_poison = on_.ailments.throws_at == each.index && !each.data.empty();
+      if (is_poison && on_.ailments.dies) files_at_death_.emplace(on_.directory.entries.files);
+      if (on_.ailments.throws || on_.ailments.lacks_space || is_poison) {
         state_.hash = 0;  // only its disk is still sound
         throw_if_ill();
         throw std::runtime_error{"simulated fault"};
@@ -87,24 +88,19 @@ public:
   }
   bool recover_after_exception() override {
     ++recoveries_;
-    if (on_.log.recovery == recovery_kind::none) return false;
+    if (on_.log.recovery == recovery_kind::none && !on_.log.is_database) return false;
     throw_if_ill();
     const bool goes_back = on_.log.recovery == recovery_kind::last_sync && on_.has_directory();
     store(goes_back ? on_.directory.entries.synced : sound_);
     return true;
   }
   [[nodiscard]] std::uint64_t recoveries() const noexcept { return recoveries_; }
-
-  /// Returns null unless its loads are atomic.
-  [[nodiscard]] database_guard* guard() noexcept { return is_guarded_ ? this : nullptr; }
-  replication::machines::position position_to_replace() override {
-    if (state_.index == 0) return {};
-    return replication::machines::history_id::from_text(state_.history).position_at(state_.index);
-  }
-  [[nodiscard]] bool refuses_snapshots() const noexcept override { return false; }
-  [[nodiscard]] bool needs_recovery() const noexcept override { return false; }
+  /// Set if an entry has ended the process: the log's files at that moment. The exception only leaves the call.
+  [[nodiscard]] const std::optional<simulated_files>& files_at_death() const noexcept { return files_at_death_; }
 
 private:
+  friend class hashing_database;
+
   static void check_transaction(std::span<const replication::committed_entry> entries) {
     const auto changes_schema = [](const auto& each) { return each.data.text().ends_with(schema_change); };
     if (entries.empty() || std::ranges::none_of(entries.subspan(1), changes_schema)) return;
@@ -120,8 +116,7 @@ private:
   }
 
   machine& on_;
-  const bool is_guarded_ = on_.log.loads_atomically && on_.log.stores_history && on_.log.kind == log_kind::on_disk &&
-                           !on_.directory.entries.is_irreplaceable;
+  std::optional<simulated_files> files_at_death_;
   hashed_state state_;
   hashed_state sound_;  // before the entry that has failed
   std::uint64_t recoveries_ = 0;

@@ -32,6 +32,9 @@ auto values_at(const Map& all, const typename Map::key_type& key) {
 void log_checks::on_window(const machine& at, const logs::window_bounds& bounds, std::uint64_t epoch) {
   if (std::pair{epoch, bounds.last.index} > std::pair{newest_.epoch, newest_.index})
     newest_ = {epoch, bounds.last.index};
+  for (const std::uint64_t each : bounds.skips.entries) {
+    if (skipped_.insert(each).second) on_skip(each);
+  }
   if (bounds.weight > (logs::log_append::overfull + 1) * at.log.config.memory_bytes)
     fail(at, "has a window of " + std::to_string(bounds.weight) + " bytes");
 }
@@ -71,9 +74,24 @@ void log_checks::on_batch(const logs::batch& committed, std::uint64_t seen_in) {
   for (const hashed_state& each : std::vector<hashed_state>{found.begin(), found.end()}) add_states(committed, each);
 }
 
+/// The states with that entry stay known, since a node that was away may have one.
+void log_checks::on_skip(std::uint64_t index) {
+  for (const auto& [state, number] : states_) {
+    if (state.index >= index) overruled_.insert(state);
+  }
+  std::vector<std::pair<logs::batch, hashed_state>> starts;
+  for (const auto& [before, each] : batches_) {
+    if (!each.batch.holds(index)) continue;
+    for (const hashed_state& state : values_at(ends_, before)) starts.emplace_back(each.batch, state);
+  }
+  for (const auto& [holder, state] : starts) add_states(holder, state);
+}
+
 void log_checks::add_states(const logs::batch& next, hashed_state state) {
   for (const replication::committed_entry& each : next.entries_from(0)) {
-    state = state.after(each);
+    const bool stays_overruled = overruled_.contains(state);
+    state = state.after(skipped_.contains(each.index) ? replication::committed_entry{each.index, {}} : each);
+    if (stays_overruled) overruled_.insert(state);
     states_.emplace(state, number_of_entry(each));
   }
   ends_.emplace(place_of(next.last), state);

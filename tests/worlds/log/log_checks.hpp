@@ -27,6 +27,7 @@ namespace logs = replication::machines;
 /// - A barrier includes all that was committed before the call. A wait ends only when the state machine has its entry.
 /// - An outvoted state gets no call. Neither it nor a changed database passes a barrier. A right state is never
 ///   outvoted by copies of one wrong state.
+/// - A skip is confirmed only once it is committed.
 /// - A log stops only where recovery may lose writes.
 ///
 /// The committed entries form a tree, which branches only where a history of the chain ends. Each entry begins with a
@@ -55,6 +56,10 @@ public:
   void on_batch(const logs::batch& committed, std::uint64_t seen_in);
   void on_page(const machine& at, const logs::position& own, const logs::window_page& page);
   [[nodiscard]] const progress& newest() const noexcept { return newest_; }
+
+  [[nodiscard]] bool is_skipped(std::uint64_t index) const noexcept { return skipped_.contains(index); }
+  /// Whether this state has applied an entry that is skipped now.
+  [[nodiscard]] bool is_overruled(const hashed_state& state) const { return overruled_.contains(state); }
 
   // --- what the logs send ---
   void on_append(const logs::log_append& sent);
@@ -101,6 +106,7 @@ private:
     replication::submit_result result;
   };
 
+  void on_skip(std::uint64_t index);
   void add_states(const logs::batch& next, hashed_state state);
   /// Notes a violation, unless a history turns out to end between these epochs.
   void suspect(std::uint64_t one, std::uint64_t other, const std::string& what) {
@@ -115,6 +121,8 @@ private:
   term_checks terms_{of_nodes_};
   transfer_checks transfers_{of_nodes_};
   progress newest_;
+  std::set<std::uint64_t> skipped_;
+  std::set<hashed_state> overruled_;
   std::set<std::uint64_t> flaws_;
   std::set<std::size_t> flawed_machines_;            // now or earlier
   std::map<std::uint64_t, hashed_state> adoptions_;  // by the id of their log

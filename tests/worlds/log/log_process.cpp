@@ -36,6 +36,7 @@ log_process::log_process(world& where, node_process& node, machine& on, log_chec
     replica.on_log_committed = [this](const logs::window_bounds& bounds, const std::optional<logs::batch>& appended) {
       const std::uint64_t epoch = node_.modules().replica()->core().in_force().epoch;
       checks_.on_window(on_, bounds, epoch);
+      has_seen_hold_ = bounds.skips.held != 0;
       if (!has_stopped_ && epoch == chain_.epoch &&
           std::ranges::count(chain_.replicas, chain_.self.id, &replication::member::id) > 0)
         checks_.copies().check_window(on_, bounds.first, epoch, world_.now());
@@ -138,10 +139,8 @@ bool log_process::follow_client() {
   const replication::view& view = client->core().view();
   if (view.epoch == 0 || view.epoch == chain_.epoch) return false;
   chain_ = {.self = {{on_.directory.id, logs::follower_incarnation}, on_.at(machine::port::membership)},
-            .epoch = view.epoch,
-            .replicas = view.replicas,
-            .waits_for_disks = view.storage != replication::storage_mode::memory,
             .replicas_wanted = std::max(view.voters.size(), view.replicas.size())};
+  chain_.follow(view);
   core_.set_chain(chain_);
   return true;
 }
@@ -154,13 +153,11 @@ bool log_process::follow_view() {
       replica.replicas_wanted() == chain_.replicas_wanted)
     return false;
   chain_ = {.self = {replica.self(), on_.at(machine::port::replica)},
-            .epoch = view.epoch,
-            .replicas = view.replicas,
             .replicas_min = detail::replica_config_of(node_.modules().config(), 1).replicas_min,
-            .waits_for_disks = view.storage != replication::storage_mode::memory,
             .replicas_wanted = replica.replicas_wanted(),
             .is_resigned = chain_.is_resigned,
             .can_change_view = replica.follows_views()};
+  chain_.follow(view);
   core_.set_chain(chain_);
   return true;
 }

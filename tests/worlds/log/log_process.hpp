@@ -53,6 +53,8 @@ public:
   [[nodiscard]] const std::optional<log_answer>& adopted() const noexcept { return adopted_; }
   /// Returns the epoch in which the chain has answered last.
   [[nodiscard]] std::uint64_t answered_in() const noexcept { return answered_in_; }
+  /// Whether the last commit at this node holds an entry for a skip.
+  [[nodiscard]] bool has_seen_hold() const noexcept { return has_seen_hold_; }
   [[nodiscard]] std::uint64_t steps() const noexcept { return steps_; }
 
 private:
@@ -88,6 +90,9 @@ private:
                     std::vector<replication::committed_entry> entries) override {
     complete(request, {error, {}, std::move(entries)});
   }
+  void skip_ended(logs::ticket request, std::error_code error, std::string problem) override {
+    complete(request, {error, {.problem = std::move(problem)}});
+  }
   void report(log_level /*level*/, const std::string& text) override { world_.note("log: " + text, on_.index); }
 
   world& world_;
@@ -106,6 +111,7 @@ private:
   std::vector<log_input> deferred_commits_;
   bool is_awaiting_view_ = false;
   bool is_awaited_ = false;
+  bool has_seen_hold_ = false;
   bool has_tried_barrier_ = false;
   bool is_flush_posted_ = false;
   bool has_stopped_ = false;

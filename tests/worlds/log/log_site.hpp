@@ -75,11 +75,19 @@ struct log_settings {
   std::uint64_t digest_version = 0;
   bool uses_folder = false;  ///< in its snapshots
   bool stores_history = false;
-  bool loads_atomically = false;  ///< like a `disk_state_machine`; only with `stores_history`
-  bool reports_data = false;      ///< it implements `has_unreplicated_data`
+  bool is_database = false;  ///< it is a `disk_state_machine`; set this with `make_database`
+  bool streams = false;      ///< that one supplies the padding of its snapshots on demand
+  bool commits_each_entry = false;
+  bool reports_data = false;  ///< it implements `has_unreplicated_data`
   recovery_kind recovery = recovery_kind::none;
   /// Each call of `apply` is one transaction, in which an entry that ends with `schema_change` must come first.
   bool commits_groups = false;
+
+  /// A plain state machine refuses the snapshots of such a one, so call this for all nodes.
+  void make_database() noexcept {
+    kind = log_kind::on_disk;
+    is_database = stores_history = reports_data = true;
+  }
 };
 
 /// Marks a valid entry that an engine cannot apply after others in one transaction.
@@ -93,7 +101,8 @@ struct log_ailments {
   duration disk_takes{};
   bool hangs = false;
   bool throws = false;          ///< in all functions that may block
-  std::uint64_t throws_at = 0;  ///< at this entry
+  std::uint64_t throws_at = 0;  ///< at this entry, unless it is skipped
+  bool dies = false;            ///< that entry ends the process instead
   bool diverges = false;        ///< each entry leaves a flaw
   bool lacks_space = false;     ///< like `throws`, but with a `std::system_error`
 };

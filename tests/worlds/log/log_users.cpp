@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "node/known_nodes.hpp"
 #include "worlds/nodes/node_process.hpp"
 
 namespace artillery::sim {
@@ -154,6 +155,21 @@ log_users::outcome log_users::snapshot(const machine& at) {
                       if (!answer.error && before.state == replication::machine_state::complete &&
                           answer.result.index < before.applied)
                         checks_.fail(at, "answers a request with an older snapshot");
+                    });
+  return into;
+}
+
+log_users::outcome log_users::skip(const machine& at, std::uint64_t index, duration time_max,
+                                   const std::set<node_id>& forgotten) {
+  auto into = std::make_shared<outcome::element_type>();
+  auto members = detail::known_nodes_of(at.process->modules().members(), at.directory.id);
+  std::erase_if(members, [&](const replication::known_node& each) { return forgotten.contains(each.id); });
+  log_at(at)->begin([=](auto& core, auto request,
+                        const auto& step) { core.skip(request, index, members, step.now + time_max, step); },
+                    [this, &at, into, index](const log_answer& answer) {
+                      *into = answer;
+                      if (!answer.error && !checks_.is_skipped(index))
+                        checks_.fail(at, "confirms a skip that the chain lacks");
                     });
   return into;
 }

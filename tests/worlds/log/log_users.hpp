@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 
 #include "worlds/log/log_process.hpp"
 
@@ -43,6 +44,9 @@ public:
   outcome try_barrier(const machine& at);
   outcome read(const machine& at, std::uint64_t from);
   outcome snapshot(const machine& at);
+  /// `forgotten`: members that an operator has removed from all lists.
+  outcome skip(const machine& at, std::uint64_t index, duration time_max = std::chrono::seconds{30},
+               const std::set<node_id>& forgotten = {});
   outcome trim(const machine& at, std::uint64_t before);
   [[nodiscard]] const totals& succeeded() const noexcept { return succeeded_; }
 

@@ -17,8 +17,10 @@ log_workers::log_workers(const world& where, simulated_modules& modules, machine
       random_{random},
       deliver_{std::move(deliver)},
       state_machine_{on},
+      database_{on.log.is_database ? std::make_unique<logs::open_database>(engine_) : nullptr},
       disk_{on.directory.entries.files, on.log.config},
-      calls_{state_machine_, on.directory.entries.files, state_machine_.guard()} {}
+      calls_{database_ ? static_cast<replication::state_machine&>(*database_) : state_machine_,
+             on.directory.entries.files, database_.get()} {}
 
 time_point log_workers::after(duration least, duration more_max) {
   const std::uint64_t more = random_.below(static_cast<std::uint64_t>(more_max.count()));
@@ -58,7 +60,8 @@ logs::disk_result log_workers::perform(const logs::disk_job& job) {
 void log_workers::run(logs::machine_job job) {
   digests_.on_job(job.what);
   if (job.what == logs::machine_job::kind::load_snapshot) loading_ = job;
-  if (loading_ && on_.directory.entries.is_irreplaceable) checks_.fail(on_, "overwrites a database from elsewhere");
+  if (loading_ && !database_ && on_.directory.entries.is_irreplaceable)
+    checks_.fail(on_, "overwrites a database from elsewhere");
   if (!loading_ && job.what != logs::machine_job::kind::sync) checks_.on_use(on_);
   const duration for_entries = on_.ailments.entry_takes * static_cast<duration::rep>(job.entries.size());
   const time_point ends_at = after(for_entries, job.at.index != 0 ? 100ms : 2ms);
@@ -67,15 +70,14 @@ void log_workers::run(logs::machine_job job) {
 
 void log_workers::perform(const logs::machine_job& job) {
   if (on_.ailments.hangs) return modules_.schedule(world_.now() + 100ms, [this, job] { perform(job); });
-  const bool is_foreign =
-      loading_ && state_machine_.guard() != nullptr && state_machine_.position_to_replace().epoch == foreign_epoch;
   const logs::machine_result result = calls_.run(
       job, [&] { deliver_([&](logs::log_core& core, const logs::log_context&) { core.resume_applying(job.what); }); });
-  const bool is_done = result.of == job.what && !result.error;
-  if (job.what == logs::machine_job::kind::load_snapshot && is_done) {
-    on_.directory.entries.is_outvoted = false;
-    if (is_foreign) checks_.fail(on_, "overwrites a database of another history");
+  if (const auto& kept = state_machine_.files_at_death()) {
+    on_.directory.entries.files = *kept;
+    return modules_.pause();
   }
+  const bool is_done = result.of == job.what && !result.error;
+  if (job.what == logs::machine_job::kind::load_snapshot && is_done) on_.directory.entries.is_outvoted = false;
   loading_.reset();
   if (is_done && (job.at.index != 0 || !job.entries.empty())) checks_.on_state(on_, state());
   if (job.what == logs::machine_job::kind::digest) return digests_.finish(result);
@@ -92,9 +94,10 @@ void log_workers::perform(const logs::machine_job& job) {
 void log_workers::end(bool loses_power) {
   log_directory& kept = on_.directory.entries;
   if (loading_) state_machine_.load_half(loading_->at.index);
-  if (loading_ && state_machine_.guard() != nullptr && random_.chance(1, 2)) static_cast<void>(calls_.run(*loading_));
+  if (loading_ && database_ && random_.chance(1, 2)) static_cast<void>(calls_.run(*loading_));
   kept.files.crash_after(random_.below(12));
   if (!disk_jobs_.empty()) static_cast<void>(disk_.run(disk_jobs_.front().second));
+  kept.files.set_streams(nullptr);
   if (!loses_power) return kept.files.restart();
   kept.files.power_cut();
   if (random_.chance(1, 3)) kept.synced = kept.written;

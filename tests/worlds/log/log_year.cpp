@@ -9,6 +9,7 @@
 #include "artillery/error.hpp"
 #include "worlds/log/follower_checks.hpp"
 #include "worlds/log/log_operator.hpp"
+#include "worlds/log/poison_trial.hpp"
 #include "worlds/log/transfer_trial.hpp"
 #include "worlds/nodes/node_operator.hpp"
 
@@ -48,9 +49,6 @@ void log_year::begin() {
   }
   detail::random of_recovery{world_.seed_for("recovery")};
   for (machine* each : machines_) each->log.recovery = static_cast<recovery_kind>(of_recovery.below(3));
-  if (of_loads_.chance(1, 2)) {
-    for (machine* each : machines_) each->log.loads_atomically = true;
-  }
   leaders_.begin(machines_);
   next_burst();
   if (of_waits_.chance(1, 2)) next_wait();
@@ -205,7 +203,7 @@ void log_year::interrupt_loads() {
     if (each->log.kind != log_kind::on_disk || log_at(*each) == nullptr || !log_at(*each)->workers().is_loading())
       continue;
     cluster_.note("loads_interrupted", *each);
-    if (each->log.loads_atomically && has_damage_ && of_loads_.chance(1, 3) && swap_database(*each)) continue;
+    if (each->log.is_database && has_damage_ && of_loads_.chance(1, 3) && swap_database(*each)) continue;
     cluster_.kill(*each, random_.chance(1, 2));
     within(1s, [this, each] { cluster_.start(*each); });
   }
@@ -229,11 +227,16 @@ void log_year::settle(const std::function<void()>& await_chain) {
   };
   bool has_converged = false;
   bool stages_transfer = options_.has(fault_family::crash);
+  bool stages_poison = stages_transfer;
   for (int round = 0; round < rounds_max; ++round) {
     if (converges()) {
       if (!std::exchange(has_converged, true) && check_followers(world_, cluster_, users_, machines_)) continue;
       if (leaders_.check_leader(options_.has(fault_family::pause))) continue;
       if (std::exchange(stages_transfer, false) && transfer_trial{world_, cluster_, users_, machines_}.run_by_seed()) {
+        await_chain();
+        continue;
+      }
+      if (std::exchange(stages_poison, false) && poison_trial{world_, cluster_, users_, machines_}.run_by_seed()) {
         await_chain();
         continue;
       }

@@ -30,6 +30,8 @@ constexpr std::array counted_steps{"starts",
                                    "power_failures",
                                    "partitions",
                                    "transfers_disturbed",
+                                   "poisoned_logs",
+                                   "entries_skipped",
                                    "addresses_changed",
                                    "directories_lost",
                                    "votes_lost",
@@ -281,6 +283,13 @@ std::vector<log_settings> draw_logs(std::uint64_t seed, const std::vector<node_c
     all[i].resumes_applying = random.chance(1, 2);
     all[i].has_digest = has_digests;
     all[i].stores_history = random.chance(1, 2);
+  }
+  if (detail::random of_engines = detail::random{seed}.fork("engines"); has_machines && of_engines.chance(1, 3)) {
+    for (log_settings& each : all) {
+      if (each.kind != log_kind::none) each.make_database();
+      each.streams = of_engines.chance(1, 2);
+      each.commits_each_entry = of_engines.chance(1, 3);
+    }
   }
   draw_transfers(seed, all);
   return all;

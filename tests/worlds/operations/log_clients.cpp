@@ -19,8 +19,7 @@ log_clients::log_clients(site& where)
   settings.snapshot_padding = static_cast<std::size_t>(std::min<std::uint64_t>(site_.plan.data_bytes, 200'000));
   settings.commits_groups = site_.plan.commits_groups;
   settings.stores_history = settings.reports_data = true;
-  // As a `disk_state_machine` does.
-  settings.loads_atomically = settings.kind == log_kind::on_disk;
+  if (settings.kind == log_kind::on_disk) settings.make_database();
   settings.recovery = settings.kind == log_kind::on_disk ? recovery_kind::last_entry : recovery_kind::none;
   for (host_record& each : site_.hosts) each.at.log = settings;
   if (awaits_adoption_) {

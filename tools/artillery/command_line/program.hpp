@@ -39,6 +39,7 @@ namespace tool {
   X(add_drain_command)                         \
   X(add_backup_command)                        \
   X(add_restore_command)                       \
+  X(add_log_command)                           \
   X(add_recover_command)                       \
   X(add_chain_command)                         \
   X(add_key_command)                           \

@@ -8,11 +8,13 @@
 #include <string>
 #include <string_view>
 #include <system_error>
+#include <vector>
 
 #include "artillery/keys.hpp"
 #include "artillery/logging.hpp"
 #include "artillery/replication.hpp"
 #include "replication/client/io/chain_access.hpp"
+#include "replication/interface/known_node.hpp"
 
 // What a node needs of its replica and its client beyond their public interfaces. Any thread may call these functions.
 // `chain_access` has the conditions for queries and plans.
@@ -40,7 +42,8 @@ struct log_host {
   std::shared_ptr<chain_access> calls{};  ///< of a node; without it, the log makes a client
   std::string problem{};                  ///< why no log can run here
   std::string snapshot_directory{};
-  std::string node_directory{};  ///< also if the log keeps no files there
+  std::string node_directory{};                        ///< also if the log keeps no files there
+  std::function<std::vector<known_node>()> members{};  ///< of a node; any thread may call it
 
   // in place of `own`, at a node without a replica
   std::shared_ptr<machines::log_port> port{};

@@ -1,0 +1,22 @@
+#pragma once
+
+#include <vector>
+
+#include "node/chain_lives.hpp"
+#include "replication/interface/known_node.hpp"
+
+namespace artillery::detail {
+
+/// Returns the other members that can host a replica, for the skip of an entry of the replicated log.
+[[nodiscard]] inline std::vector<replication::known_node> known_nodes_of(const std::vector<membership::member>& members,
+                                                                         const node_id& own) {
+  const chain_lives lives{members, {own}};
+  std::vector<replication::known_node> all;
+  for (const membership::member& each : members) {
+    if (each.id != own && lives.expect_of(each.id) != 0)
+      all.push_back({each.id, lives.name_of(each.id), lives.replica_at(each.id), lives.has_left(each.id)});
+  }
+  return all;
+}
+
+}  // namespace artillery::detail

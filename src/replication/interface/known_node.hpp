@@ -1,0 +1,19 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "artillery/endpoint.hpp"
+#include "artillery/node_id.hpp"
+
+namespace artillery::replication {
+
+/// Another node that can host a replica, as membership knows it. The skip of an entry needs these beside the view.
+struct known_node {
+  node_id id;
+  std::string name{};            ///< for messages
+  std::optional<endpoint> at{};  ///< of its replica; nothing if it is absent
+  bool has_left = false;         ///< it then counts only while the view lists it
+};
+
+}  // namespace artillery::replication
