@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -17,12 +18,15 @@ struct file_facts {
 
   kind what = kind::missing;
   std::uint64_t size = 0;
-  bool is_linked = false;        ///< it has another hard link
-  std::uint64_t stamp = 0;       ///< changes when the file is written
-  std::uint64_t hole_bytes = 0;  ///< an estimate: a file system may also compress
+  bool is_linked = false;          ///< it has another hard link
+  std::uint64_t stamp = 0;         ///< changes when the file is written
+  std::uint64_t hole_bytes = 0;    ///< an estimate: a file system may also compress
+  std::uint64_t shared_bytes = 0;  ///< in reflinks to other files
 
   /// Returns the bytes of the file that deleting it would not free.
-  [[nodiscard]] std::uint64_t bytes_without_space() const noexcept { return is_linked ? size : hole_bytes; }
+  [[nodiscard]] std::uint64_t bytes_without_space() const noexcept {
+    return is_linked ? size : std::min(size, hole_bytes + shared_bytes);
+  }
 };
 
 /// The files of a directory, real (`net/file/`) or simulated. The calls block until the disk has finished. A change
@@ -47,7 +51,7 @@ public:
   [[nodiscard]] virtual std::error_code append_sparsely(const std::string& name, bytes_view data) {
     return append(name, data);
   }
-  /// Never makes the file longer.
+  /// Never makes the file longer. It also frees the space that the file system has allocated beyond the end.
   [[nodiscard]] virtual std::error_code truncate(const std::string& name, std::uint64_t size) = 0;
   /// Makes the file and its name durable. After an error, another call may succeed although the data is not on the
   /// disk.

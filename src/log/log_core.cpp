@@ -414,6 +414,7 @@ void log_core::tend_skips(const log_step& step) {
   if (holds_files_ && is_poisoned() && !std::ranges::binary_search(limits.skipped, applier_.stopped_at()))
     limits.waits_at = std::min(limits.waits_at, applier_.stopped_at());
   applier_.set_limits(limits);
+  skip_wait_ = skips_.explain_wait(applier_.applied());
 }
 
 /// L10: a failed machine is retried. If it cannot be, and no node is left to supply a snapshot, the program must act.
@@ -720,8 +721,8 @@ const std::string& log_core::acute_problem() const noexcept {
   if (is_wrong()) return applier_.has_wrong_state() ? applier_.problem() : digests_.problem();
   if (!applier_.has_failed() && damage_.is_stuck() && !repair_.download().is_active()) return damage_.problem();
   if (!applier_.has_failed() && !repair_.problem().empty()) return repair_.problem();
-  for (const std::string* each : {&applier_.problem(), &log_.problem(), &fitness_.problem(), &digests_.problem(),
-                                  &older_release_, &donor_.problem()}) {
+  for (const std::string* each : {&applier_.problem(), &skip_wait_, &log_.problem(), &fitness_.problem(),
+                                  &digests_.problem(), &older_release_, &donor_.problem()}) {
     if (!each->empty()) return *each;
   }
   return peers_.problem().empty() ? compaction_.problem() : peers_.problem();

@@ -239,6 +239,7 @@ private:
   std::optional<time_point> halted_since_;  // the journal cannot be continued
   std::optional<time_point> all_failed_at_;
   std::optional<log_ending> ending_;
+  std::string skip_wait_;
   std::string older_release_;  // why the chain refuses the log; kept until the next view or append
   std::string snapshot_obstacle_;
   std::string load_obstacle_;

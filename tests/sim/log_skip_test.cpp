@@ -194,6 +194,16 @@ TEST_CASE("L14: a follower that has applied the entry prevents a skip, or is ref
   });
 }
 
+TEST_CASE("L14: a follower that has failed prevents a skip", "[log]") {
+  poisoned_scene scene;
+  scene.await_stop();
+  scene.add_follower();
+  scene.world.run_for(5s);
+  scene.cluster.kill(scene.at(3), false);
+  scene.world.run_for(20s);
+  CHECK_THAT(scene.skip(0).result.problem, Catch::Contains("does not answer") && Catch::Contains("artillery forget"));
+}
+
 TEST_CASE("L14: a node gets a snapshot from after a skip only once it has recorded that skip", "[log][mutants]") {
   check_needs(log_mutation::donor_ignores_skips, [] {
     poisoned_scene scene;

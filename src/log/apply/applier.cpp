@@ -52,6 +52,9 @@ void applier::flush(local_log& log, const log_step& step, const digest_demand& d
            ", and does not count until its call returns. " +
            "If it hangs, restart this node. If it needs so long, raise " +
            (applies ? "apply_timeout" : "snapshot_timeout");
+  if (applies && given_ == 1)
+    stall_ += ". If all nodes hang at this entry, restart them with log_config::pause_at set to " +
+              std::to_string(applied_ + 1) + ". You can then take a backup, and skip it";
 }
 
 void applier::set_limits(const entry_limits& next) {
@@ -63,7 +66,9 @@ void applier::set_limits(const entry_limits& next) {
   if (!is_skipped(stopped_at())) return;
   pause_setting_ = 0;
   retry_.hurry();
-  failure_ = cause_ + ". That entry is skipped now. If this state lasts, restart the nodes: the entries are kept";
+  failure_ = cause_ +
+             ". That entry is skipped now. The state machine continues when it has recovered and computed a digest. If "
+             "it has no recover_after_exception, restart the nodes: the entries are kept";
 }
 
 bool applier::is_skipped(std::uint64_t index) const noexcept {

@@ -102,7 +102,8 @@ backup_group log_export::next_group(const disk_result& result) {
 backup_group refuse_backup(const std::string& cause) {
   return {errc::machine_failed, "no backup was made, since this node cannot supply the chain's replicated log: " +
                                     (cause.empty() ? "its state machine is not complete" : cause) +
-                                    ". Call async_back_up at a running replica whose state machine is complete"};
+                                    ". Call async_back_up at a running replica whose state machine is complete. If all "
+                                    "of them hang, first restart one with log_config::pause_at"};
 }
 
 }  // namespace artillery::replication::machines

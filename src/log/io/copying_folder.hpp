@@ -32,7 +32,7 @@ public:
     const net::open_file copy{::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)};
     if (copy.handle() < 0) throw_file_error(net::last_file_error(), "create", path);
     std::vector<std::byte> buffer(pass_chunk_size);
-    for (std::uint64_t offset = 0, size = content->size(); offset < size; offset += buffer.size()) {
+    for (std::uint64_t offset = 0, size = content->size(); offset < size;) {  // `write_at` advances
       buffer.resize(static_cast<std::size_t>(std::min<std::uint64_t>(buffer.size(), size - offset)));
       read_streamed(*content, name, offset, buffer);
       throw_file_error(net::write_at(copy.handle(), offset, std::array{bytes_view{buffer}}), "write", path);

@@ -88,8 +88,9 @@ struct log_threads::workers {
     // The text has no sizes, since each change of it is logged.
     return "the disk of " + place +
            " has too little space for a snapshot of the database, so this node can supply no new replica and no "
-           "backup. Free space there (df), or set snapshot_directory to another disk. If save needs less than the "
-           "size of the database, override space_for_save";
+           "backup. Free space there (df), or set snapshot_directory to another disk. If save streams, or makes hard "
+           "links or "
+           "reflinks, override space_for_save";
   }
 
   /// The paths in an error lead through the log's folder, so they do not show the disk.

@@ -29,6 +29,8 @@ space_claim compaction::claim(const applier& machine, const local_log& log) noex
   const std::uint64_t snapshot = log.usable_snapshot() ? log.stored().snapshot_space() : 0;
   const std::uint64_t used = log.stored().journal_bytes + snapshot;
   if (machine.synced()) return {.used = used};  // its snapshots are for others, and free nothing
+  // Only the load shows whether these files are a database, which needs no room for another snapshot.
+  if (snapshot != 0 && log.stored().must_load && log.stored().snapshot->has_files) return {.used = used};
   const bool writes = machine.is_writing_snapshot();
   return {.used = used, .copy = snapshot + 1, .is_copying = writes, .is_compacting = writes};
 }

@@ -68,6 +68,15 @@ std::uint64_t known_skips::waits_at() const noexcept {
   return first;
 }
 
+std::string known_skips::explain_wait(std::uint64_t applied) const {
+  if (!chain_ || chain_->held != applied + 1) return {};
+  const std::string index = std::to_string(chain_->held);
+  return "the state machine waits before entry " + index +
+         ", since a skip of it is in progress. If that was interrupted, the wait ends within a minute, or repeat "
+         "`artillery log skip " +
+         index + " --yes`";
+}
+
 skip_report known_skips::report(const applier& machine, const local_log& log, std::uint64_t checked_in) const {
   skip_report own{.checked_in = is_settled() ? checked_in : 0,
                   .version = recorded_ ? recorded_->version : 0,

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string>
 
 #include "log/apply/applier.hpp"
 #include "log/apply/foreign_data.hpp"
@@ -35,6 +36,8 @@ public:
   [[nodiscard]] std::span<const std::uint64_t> entries() const noexcept;
   /// Returns the first entry that the state machine must not get now.
   [[nodiscard]] std::uint64_t waits_at() const noexcept;
+  /// Returns why a state machine that has `applied` waits for a skip, or an empty text.
+  [[nodiscard]] std::string explain_wait(std::uint64_t applied) const;
   /// Whether the record has all news.
   [[nodiscard]] bool is_settled() const noexcept { return !writing_ && (!recorded_ || chain_ == recorded_); }
   /// Whether another node's report shows that the chain has news. Only replicas get them by commits.

@@ -69,8 +69,8 @@ std::optional<skip_obstacle> skip_call::advance(open_call& call, const facts& kn
 
 std::optional<skip_obstacle> skip_call::check_entry(std::uint64_t index, const facts& known) {
   if (index == 0 || index > known.newest) {
-    return skip_obstacle{errc::future_version, "there is no entry " + std::to_string(index) +
-                                                   ": the log has the entries 1 to " + std::to_string(known.newest)};
+    return skip_obstacle{errc::future_version, "there is no entry " + std::to_string(index) + ": the newest one is " +
+                                                   std::to_string(known.newest)};
   }
   if (!known.is_at_replica)
     return skip_obstacle{errc::not_serving,

@@ -21,15 +21,18 @@ bool is_in_view(const node_id& node, const chain_facts& chain) {
 }
 
 /// The whole id also names a node that membership has forgotten.
+std::string removal_command(const node_id& node, const chain_facts& chain) {
+  return (is_in_view(node, chain) ? "`artillery chain remove " : "`artillery forget ") + to_string(node) + '`';
+}
+
 std::string removal_advice(const node_id& node, const chain_facts& chain) {
-  return std::string{". If it is gone for good, run `artillery "} +
-         (is_in_view(node, chain) ? "chain remove " : "forget ") + to_string(node) + '`';
+  return ". If it is gone for good, run " + removal_command(node, chain);
 }
 
 }  // namespace
 
 skip_poll::skip_poll(std::uint64_t index, const std::vector<known_node>& members) : index_{index} {
-  for (const known_node& each : members) voters_[each.id] = {each.name, each.at, !each.has_left};
+  for (const known_node& each : members) voters_[each.id] = {each.name, each.at, each.must_answer};
 }
 
 skip_poll::voter& skip_poll::find(const node_id& node) {
@@ -76,7 +79,7 @@ void skip_poll::call_ended(ticket which, std::error_code error, const bytes& ans
 bool skip_poll::counts(const node_id& node, const voter& who, const chain_facts& chain) {
   if (who.is == standing::reports || who.is == standing::older_release) return true;
   if (std::ranges::count(chain.kept_out, node) != 0 || mutant(log_mutation::skip_ignores_silence)) return false;
-  return who.is_member || is_in_view(node, chain);
+  return who.must_answer || is_in_view(node, chain);
 }
 
 std::optional<skip_obstacle> skip_poll::obstacle(std::optional<std::uint64_t> hold, const chain_facts& chain) const {
@@ -96,7 +99,8 @@ std::optional<skip_obstacle> skip_poll::objection(const node_id& node, const vot
   const auto waits = [&](const std::string& why) { return skip_obstacle{errc::timed_out, who.name + why}; };
   switch (who.is) {
     case standing::silent:
-      return waits(" does not answer, and may have applied " + entry + ". Start it" + removal_advice(node, chain));
+      return waits(" does not answer, and may have applied " + entry + ". Start it" + removal_advice(node, chain) +
+                   other_silent_nodes(node, chain));
     case standing::log_has_ended:
       return waits(" runs no replicated_log, and may have applied " + entry + ". Start its log" +
                    removal_advice(node, chain));
@@ -106,12 +110,8 @@ std::optional<skip_obstacle> skip_poll::objection(const node_id& node, const vot
     case standing::never_ran_log: return std::nullopt;  // a log that starts there reads the hold first
     case standing::reports: break;
   }
-  if (who.report.has >= index_) {
-    return skip_obstacle{errc::invalid_argument,
-                         who.name + " has applied " + entry +
-                             ". A node that fails there has a fault of its own: repair it, or start it with an empty "
-                             "state machine"};
-  }
+  if (who.report.has >= index_)
+    return skip_obstacle{errc::invalid_argument, who.name + " has applied " + entry + advice_after_apply(node, chain)};
   if (!hold) return std::nullopt;
   if ((who.report.version != *hold || who.report.checked_in != chain.epoch) &&
       !mutant(log_mutation::skip_needs_no_hold))
@@ -121,6 +121,25 @@ std::optional<skip_obstacle> skip_poll::objection(const node_id& node, const vot
   return waits(" cannot tell whether it has applied " + entry +
                ", since its state machine hangs or does not recover. Restart it with log_config::pause_at set to " +
                std::to_string(index_));
+}
+
+std::string skip_poll::advice_after_apply(const node_id& node, const chain_facts& chain) const {
+  if (!has_stopped_node_) return ", and no node is known to have stopped there. See `artillery status`";
+  const std::string advice = ". A node that fails there has a fault of its own: repair it";
+  if (is_in_view(node, chain)) return advice + ", or start it with an empty state machine";
+  return ", but is no replica" + advice + ". To skip the entry anyway, stop the node that has it for good, and run " +
+         removal_command(node, chain);
+}
+
+std::string skip_poll::other_silent_nodes(const node_id& named, const chain_facts& chain) const {
+  constexpr std::size_t listed_max = 8;
+  std::string text;
+  std::size_t count = 0;
+  for (auto each = voters_.upper_bound(named); each != voters_.end() && count < listed_max; ++each) {
+    if (each->second.is != standing::silent || !counts(each->first, each->second, chain)) continue;
+    text += (count++ == 0 ? ". Likewise " : "; ") + each->second.name + ": " + removal_command(each->first, chain);
+  }
+  return text;
 }
 
 /// This keeps a mistyped index from discarding a good entry.

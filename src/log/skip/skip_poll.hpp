@@ -21,8 +21,8 @@ struct skip_obstacle {
 
 /// L14: asks each node that may have applied an entry, and judges the answers.
 ///
-/// These are the nodes of the view, the members that can host a replica, and each node that reports meanwhile. A node
-/// that an operator has removed counts only if it answers.
+/// These are the nodes of the view, the members that can host a replica or may be down, and each node that reports
+/// meanwhile. A node that an operator has removed counts only if it answers.
 class skip_poll {
 public:
   skip_poll(std::uint64_t index, const std::vector<known_node>& members);
@@ -42,7 +42,7 @@ private:
   struct voter {
     std::string name{};
     std::optional<endpoint> at{};
-    bool is_member = false;  // otherwise it counts only if the view lists it, or it answers
+    bool must_answer = false;  // see `known_node`
     standing is = standing::silent;
     skip_report report{};
     ticket call = 0;
@@ -54,6 +54,8 @@ private:
   [[nodiscard]] std::optional<skip_obstacle> objection(const node_id& node, const voter& who,
                                                        std::optional<std::uint64_t> hold,
                                                        const chain_facts& chain) const;
+  [[nodiscard]] std::string advice_after_apply(const node_id& node, const chain_facts& chain) const;
+  [[nodiscard]] std::string other_silent_nodes(const node_id& named, const chain_facts& chain) const;
   [[nodiscard]] skip_obstacle nobody_has_stopped() const;
 
   std::uint64_t index_;

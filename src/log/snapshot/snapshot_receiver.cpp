@@ -182,6 +182,7 @@ void snapshot_receiver::store(const snapshot_part& part, std::uint64_t offset, b
   // Small files and pieces wait, so that they share writes of the disk.
   if (offset / pass_chunk_size != end / pass_chunk_size) folder_.write_back(name, end);
   if (end != part.size) return;
+  if (end > pass_chunk_size) folder_.truncate(name, end);  // see `sync`
   const file_facts facts = folder_.examine(name);
   if (facts.size != part.size)
     throw job_failure{errc::invalid_argument, "another program has changed " + quote_file_name(folder_.path_of(name)) +
@@ -201,6 +202,10 @@ void snapshot_receiver::sync(const progress_hook& progress) {
   for (const std::string& each : parents) names.push_back(now_.root + each);
   sync_files(folder_, names, progress);
   if (check_.is_complete()) return;
+  // XFS allocates ahead, up to the size of the file. That space would count as used and as still needed.
+  const snapshot_part& part = check_.parts().at(check_.part_at(check_.offset() - 1));
+  if (check_.offset() < part.end() && check_.offset() - part.offset > pass_chunk_size)
+    folder_.truncate(now_.root + part.name, check_.offset() - part.offset);
   folder_.append(snapshot_names::progress, encode_progress({check_.of(), check_.offset()}, check_.checksum()));
   folder_.sync(snapshot_names::progress);
   synced_ = {check_.offset(), check_.checksum(), synced_.record_end + progress_record_size};
@@ -218,7 +223,8 @@ void snapshot_receiver::expect_room() {
   throw job_failure{std::make_error_code(std::errc::no_space_on_device),
                     "too little space for " + folder_.path_of(snapshot_names::receiving) + ": it needs " +
                         std::to_string(left + margin) + " more bytes, but " + std::to_string(*room) +
-                        " are free. Free space on that disk (df), or enlarge it"};
+                        " are free. Free space on that disk (df), or enlarge it. If an outdated database of this node "
+                        "takes the space, stop the node and delete that"};
 }
 
 }  // namespace artillery::replication::machines

@@ -1,6 +1,9 @@
 #include "net/file/linux_directory.hpp"
 
 #include <dirent.h>
+#include <linux/fiemap.h>
+#include <linux/fs.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <sys/statvfs.h>
@@ -9,6 +12,7 @@
 #include <array>
 #include <cstdio>
 #include <cstring>
+#include <span>
 #include <string_view>
 
 #include "artillery/fail_point.hpp"
@@ -16,6 +20,36 @@
 #include "net/file/linux_file.hpp"
 
 namespace artillery::net {
+
+namespace {
+
+/// Less is not worth a system call.
+constexpr off_t notable_space = off_t{1} << 20U;
+
+bool has_space_beyond_end(int folder, const std::string& name) {
+  struct stat about{};
+  return ::fstatat(folder, name.c_str(), &about, 0) == 0 && about.st_blocks * S_BLKSIZE > about.st_size + notable_space;
+}
+
+/// Returns 0 if the file system cannot tell.
+std::uint64_t shared_bytes_of(const open_file& file) {
+  constexpr std::uint32_t at_once = 128;
+  alignas(fiemap) std::array<std::byte, sizeof(fiemap) + at_once * sizeof(fiemap_extent)> memory{};
+  fiemap& map = *reinterpret_cast<fiemap*>(memory.data());
+  map.fm_extent_count = at_once;
+  std::uint64_t shared = 0;
+  for (std::uint64_t next = 0;;) {
+    map.fm_start = next;
+    map.fm_length = FIEMAP_MAX_OFFSET;
+    if (::ioctl(file.handle(), FS_IOC_FIEMAP, &map) != 0 || map.fm_mapped_extents == 0) return shared;
+    for (const fiemap_extent& each : std::span{&map.fm_extents[0], map.fm_mapped_extents}) {
+      if ((each.fe_flags & FIEMAP_EXTENT_SHARED) != 0) shared += each.fe_length;
+      next = each.fe_logical + each.fe_length;
+    }
+  }
+}
+
+}  // namespace
 
 std::error_code linux_directory::list_names(std::vector<std::string>& into) {
   return list_folder(".", into);
@@ -95,7 +129,8 @@ std::error_code linux_directory::append_sparsely(const std::string& name, bytes_
 std::error_code linux_directory::truncate(const std::string& name, std::uint64_t size) {
   ARTILLERY_FAIL_POINT("directory.truncate", return last_file_error());
   std::uint64_t before = 0;
-  if (const auto error = size_of(name, before); error || before <= size) return error;
+  if (const auto error = size_of(name, before); error || before < size) return error;
+  if (before == size && !has_space_beyond_end(handle_, relative(name))) return {};
   const open_file file{open(name, O_WRONLY)};
   if (file.handle() < 0) return last_file_error();
   return call_whole([&] { return ::ftruncate(file.handle(), static_cast<off_t>(size)); });
@@ -154,6 +189,8 @@ std::error_code linux_directory::examine(const std::string& name, artillery::det
                                    static_cast<std::uint64_t>(about.st_mtim.tv_nsec);
   into = {kind::file, static_cast<std::uint64_t>(about.st_size), about.st_nlink > 1, written_at ^ about.st_ino};
   into.hole_bytes = static_cast<std::uint64_t>(std::max<off_t>(about.st_size - about.st_blocks * S_BLKSIZE, 0));
+  if (!into.is_linked && about.st_size >= notable_space)
+    into.shared_bytes = shared_bytes_of(open_file{open(name, O_RDONLY)});
   return {};
 }
 

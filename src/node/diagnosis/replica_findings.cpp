@@ -116,7 +116,8 @@ void examine_own_log(const examined_replica& own, const peer_lookup& peers, cons
         "or replace a database from elsewhere");
   if (log->lacks_donor)
     found.add(finding_code::log_unavailable, "no running node has a complete copy of the replicated log",
-              "start a node that has one, or restore a backup");
+              "repair the failed state machines of other nodes, or start a node that has one. Only if there is none, "
+              "restore a backup");
   else if (still_fail(log->entries_failed_at, own.now))
     found.add(finding_code::log_unavailable, "the entries of this node keep timing out",
               "see the findings of each replica: one may be unable to store or apply them");

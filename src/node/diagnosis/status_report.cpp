@@ -95,12 +95,19 @@ void add_other_logs(const examined_node& node, node_status& status) {
     }
   }
   const auto is_down = [&all](const replication::member& each) {
+    const auto lacks_copy = [&](const finding& one) {
+      return one.node == each.id.node && one.code == finding_code::log_unavailable;
+    };
+    return find_broken_machine(all, each.id.node) != nullptr || std::ranges::any_of(all, lacks_copy);
+  };
+  const auto is_failed = [&all](const replication::member& each) {
     return find_broken_machine(all, each.id.node) != nullptr;
   };
-  if (node.has_chain() && std::ranges::all_of(node.chain.replicas, is_down))
-    all.push_back(make_finding(
-        finding_code::log_unavailable, {},
-        "the state machines of all replicas have failed or stalled, so no entry of the replicated log is applied"));
+  if (node.has_chain() && std::ranges::all_of(node.chain.replicas, is_down) &&
+      std::ranges::any_of(node.chain.replicas, is_failed))
+    all.push_back(make_finding(finding_code::log_unavailable, {},
+                               "the state machines of all replicas have failed or stalled, or lack a copy, so no entry "
+                               "of the replicated log is applied"));
 }
 
 void add_size(const examined_node& node, const replication::chain_size& size, node_status& status) {

@@ -3,6 +3,7 @@
 #include <system_error>
 
 #include "log/files/file_format.hpp"
+#include "log/io/stream_table.hpp"
 #include "log/snapshot/snapshot_file.hpp"
 #include "replication/log/sample_folder.hpp"
 
@@ -15,12 +16,20 @@ struct machine_node : sample_folder {
 };
 
 struct database_at final : database_guard {
-  explicit database_at(const position& at) : marker{at} {}
+  database_at(const position& at, state_machine& state) : marker{at}, machine{state} {}
   position position_to_replace() override { return marker; }
   [[nodiscard]] bool refuses_snapshots() const noexcept override { return false; }
   [[nodiscard]] bool needs_recovery() const noexcept override { return false; }
+  std::string load(std::uint64_t index, snapshot_reader& in, const load_rules& /*rules*/) override {
+    machine.load_snapshot(index, in);
+    return {};
+  }
+  void save(snapshot_writer& /*out*/, save_folder& /*folder*/) override { FAIL("it only loads"); }
+  streamed_files& streams() noexcept override { return streamed; }
 
   position marker;
+  state_machine& machine;
+  stream_table streamed;
 };
 
 void ignore_file_errors(const std::function<void()>& call) {
@@ -126,7 +135,7 @@ TEST_CASE("a snapshot replaces only a database that it continues, or that the ch
   const auto loads = [](const position& marker, const position& checked = {}) {
     machine_node node;
     node.receive(9);
-    database_at database{marker};
+    database_at database{marker, node.machine};
     const machine_result result = machine_worker{node.machine, node.folder, &database}.run(
         {.what = machine_job::kind::load_snapshot, .checked = checked});
     REQUIRE_FALSE(result.error);

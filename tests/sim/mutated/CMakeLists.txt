@@ -28,9 +28,15 @@ endfunction()
 artillery_mutated(membership membership)
 artillery_mutated(discovery discovery)
 artillery_mutated(chain replication sim_register)
+# The worlds of nodes also run the real adapter of `disk_state_machine`.
+set(sources disk_adapter.cpp file_copy.cpp open_database.cpp owned_directory.cpp stream_table.cpp user_files.cpp)
+list(TRANSFORM sources PREPEND "${PROJECT_SOURCE_DIR}/src/log/io/")
+add_library(artillery_mutated_database STATIC EXCLUDE_FROM_ALL ${sources})
+target_link_libraries(artillery_mutated_database PRIVATE artillery_mutated_chain artillery_net artillery_warnings)
+set_target_properties(artillery_mutated_database PROPERTIES UNITY_BUILD ${ARTILLERY_UNITY} CXX_EXTENSIONS OFF)
 artillery_mutated(nodes node)
 target_link_libraries(artillery_mutated_nodes
-  PUBLIC artillery_mutated_chain artillery_mutated_discovery artillery_mutated_membership)
+  PUBLIC artillery_mutated_database artillery_mutated_chain artillery_mutated_discovery artillery_mutated_membership)
 artillery_mutated(chains chains)
 target_link_libraries(artillery_mutated_chains PUBLIC artillery_mutated_nodes)
 

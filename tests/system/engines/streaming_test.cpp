@@ -62,7 +62,8 @@ template <class Engine>
 std::vector<std::string> faults_of_streams() {
   const support::scratch_directory folder;
   const auto open = [&](std::size_t number) { return std::make_shared<Engine>(folder.file(std::to_string(number))); };
-  return check_state_machine(open, {"a", "", "bc", "d", "e"}, {.directory = folder.file("")});
+  const std::string of_several_chunks(700'000, 'd');
+  return check_state_machine(open, {"a", "", "bc", of_several_chunks, "e"}, {.directory = folder.file("")});
 }
 
 constexpr std::size_t two_thirds = std::size_t{42} << 20U;

@@ -80,7 +80,8 @@ void warn_of_little_space(const std::string& directory, std::uint64_t size) {
   if (unknown || free_bytes >= size) return;
   output::print_to_error("warning: only " + to_size_text(free_bytes) + " are free in " + directory +
                          ". The agent needs about " + to_size_text(size) +
-                         " to load its engine, or to compact its log. Add space before you start it.\n");
+                         " to load its engine, or to compact its log. Add space before you start it, unless most of "
+                         "that is the database of a disk_state_machine.\n");
 }
 
 void back_up_into_folder(control::client& agent, const json& listed, const backup_options& options) {

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "admin/text/byte_json.hpp"
+#include "command_line/parsed_option.hpp"
 #include "command_line/program.hpp"
 #include "command_line/shared_options.hpp"
 #include "control/client.hpp"
@@ -51,8 +52,11 @@ exit_code run_log_show(const log_command_options& options) {
 exit_code run_log_skip(const log_command_options& options) {
   control::client agent{options.common.socket_path()};
   if (!options.confirmed) {
-    print_entry(request_entry(agent, options.index, options.common), options.common);
-    output::print_to_error("\nNothing was done. Add --yes to discard this entry.\n");
+    const control::message entry = request_entry(agent, options.index, options.common);
+    print_entry(entry, options.common);
+    if (entry.head.value("skipped", false)) return exit_code::done;
+    output::print_to_error(
+        "\nNothing was done. Add --yes to discard this entry, provided that no node has applied it.\n");
     return exit_code::not_confirmed;
   }
   static_cast<void>(agent.request({{"op", "log_skip"}, {"index", options.index}}, options.common.timeout));
@@ -63,9 +67,9 @@ exit_code run_log_skip(const log_command_options& options) {
 }
 
 void add_entry_options(CLI::App& to, log_command_options& options) {
-  to.add_option("INDEX", options.index, "The index of the entry")
+  add_parsed_option(to, "INDEX", options.index, number_between<std::uint64_t>(1), "a whole number from 1",
+                    "The index of the entry")
       ->type_name("N")
-      ->check(CLI::PositiveNumber)
       ->required();
   add_timeout_option(to, options.common);
   add_common_options(to, options.common);
@@ -84,13 +88,14 @@ Examples:
 
   auto shown = std::make_shared<log_command_options>();
   CLI::App* show = log->add_subcommand("show", "Show entries, even while the state machine has failed");
-  show->footer(R"(The text shows the first 2,000 characters of each entry. --raw and --json give all of it.
+  show->footer(R"(The text shows the first 2,000 characters of each entry. --raw and `-o json` give all of it.
 
 Examples:
   artillery log show 4711 --count 3
   artillery log show 4711 --raw > entry.bin)");
-  CLI::Option* count = show->add_option("--count", shown->count, "Show at most this many entries from INDEX on");
-  count->type_name("N")->check(CLI::PositiveNumber)->capture_default_str();
+  CLI::Option* count = add_parsed_option(*show, "--count", shown->count, number_between<std::uint64_t>(1),
+                                         "a whole number from 1", "Show at most this many entries from INDEX on");
+  count->type_name("N")->default_str("1");
   show->add_flag("--raw", shown->is_raw, "Print only the bytes of the entry")->excludes(count);
   add_entry_options(*show, *shown);
   show->callback([shown, &chosen] { chosen = make_command<run_log_show>(*shown); });
