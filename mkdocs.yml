@@ -29,6 +29,7 @@ nav:
       - concepts/guarantees.md
       - concepts/leases.md
   - Embedding:
+      - embedding/asio.md
       - embedding/key-value.md
       - embedding/locks.md
       - embedding/state-machine.md
@@ -40,6 +41,7 @@ nav:
       - embedding/membership.md
       - embedding/shared-state.md
       - embedding/discovery.md
+      - embedding/modules.md
       - embedding/c-and-python.md
       - embedding/simulator.md
   - Operating:

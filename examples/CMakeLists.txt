@@ -8,7 +8,7 @@ artillery_precompile(artillery_example_headers
 
 foreach(name_and_room IN ITEMS "discover discovery" "own_provider discovery" "dns_peers discovery" "chat membership" "events_cereal membership" "kv replication" "heal replication" "node node" "simulate sim"
     "own_loop membership" "laptop membership" "two_machines node" "lock node" "election node" "registry node" "mirror node"
-    "counter node" "presence membership" "divided_cache membership")
+    "counter node" "own_authority replication" "presence membership" "divided_cache membership")
   separate_arguments(pair UNIX_COMMAND "${name_and_room}")
   list(GET pair 0 name)
   list(GET pair 1 room)

@@ -30,7 +30,8 @@ class chains_module;
 /// session from `node::at`. `replicated_log`, `async_engine_barrier` and `node::async_back_up` are refused.
 ///
 /// All functions may be called from any thread. At a node without a table of chains, the asynchronous ones fail with
-/// `errc::invalid_configuration`. They fail with `errc::not_running` unless the node runs, and cannot be cancelled.
+/// `errc::invalid_configuration`. They fail with `errc::not_running` unless the node runs. A survey, a drain and a
+/// rebuild can be cancelled, but may still take effect. The other calls cannot be cancelled, unless they say so.
 namespace artillery::chains {
 
 /// Returns the value for `node_config::chains`. `node::async_run` reports an invalid configuration.
@@ -62,10 +63,11 @@ void start_restart(const chains_at& at, std::size_t chain, detail::completion<vo
 
 template <class Signature, class Token, class Start, class... Arguments>
 auto initiate(const node& at, Token&& token, Start start, Arguments... arguments) {
-  return detail::initiate<Signature>(std::forward<Token>(token), at.get_executor(),
-                                     [chains = chains_of(at), start, arguments...](detail::completion<Signature> done) {
-                                       start(chains, arguments..., std::move(done));
-                                     });
+  return detail::initiate_weakly<Signature>(
+      std::forward<Token>(token), at.get_executor(), chains_of(at),
+      [start, arguments...](const chains_at& chains, detail::completion<Signature> done) {
+        start(chains, arguments..., std::move(done));
+      });
 }
 
 }  // namespace call_detail
@@ -156,9 +158,8 @@ public:
   /// Cancellation: all types.
   template <class Token>
   auto async_run(Token&& token) {
-    return detail::initiate<void(std::error_code)>(
-        std::forward<Token>(token), get_executor(),
-        [self = impl_](detail::completion<void(std::error_code)> done) { start_run(self, std::move(done)); });
+    return detail::initiate_weakly<void(std::error_code)>(std::forward<Token>(token), get_executor(), impl_,
+                                                          &start_run);
   }
 
   /// See `node::at`.

@@ -3,6 +3,7 @@
 #include <asio/any_io_executor.hpp>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -109,6 +110,17 @@ public:
         });
   }
 
+  /// Waits until the queue has an event, and takes nothing. So it can lose any race, such as `||` with many operands.
+  /// Then call `try_next_event`. Signature: void(std::error_code). Errors: those of `async_next_event`. Cancellation:
+  /// all types.
+  template <class Token>
+  auto async_wait_event(Token&& token) {
+    return detail::initiate_weakly<void(std::error_code)>(std::forward<Token>(token), executor_, state_,
+                                                          &start_wait_event);
+  }
+  /// Returns the next event without waiting; nothing if the queue is empty.
+  [[nodiscard]] std::optional<event> try_next_event();
+
   /// Finds one service of `type` that is alive, and prefers one with a low load. Asks the known service with the lowest
   /// load, then the second one if there is no answer within 50 ms, and then everyone. Among services with equal load,
   /// the choice is random. A service that only other providers know is returned without a question, after 60 ms in
@@ -148,11 +160,13 @@ public:
   void metrics(const metric_visitor& visit) const;
 
 private:
+  friend struct detail::forwarding;
   struct state;
 
   static void start_run(const std::shared_ptr<state>& self, detail::completion<void(std::error_code)> done);
   static void start_withdraw(const std::shared_ptr<state>& self, const node_id& instance,
                              detail::completion<void(std::error_code)> done);
+  static void start_wait_event(const std::shared_ptr<state>& self, detail::completion<void(std::error_code)> done);
   static void start_next_event(const std::shared_ptr<state>& self,
                                detail::completion<void(std::error_code, event)> done);
   static void start_seek(const std::shared_ptr<state>& self, std::string type, duration timeout,

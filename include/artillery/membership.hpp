@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -93,6 +94,17 @@ public:
           start_next_event(state, std::move(done));
         });
   }
+
+  /// Waits until the queue has an event, and takes nothing. So it can lose any race, such as `||` with many operands.
+  /// Then call `try_next_event`. Signature: void(std::error_code). Errors: those of `async_next_event`. Cancellation:
+  /// all types.
+  template <class Token>
+  auto async_wait_event(Token&& token) {
+    return detail::initiate_weakly<void(std::error_code)>(std::forward<Token>(token), executor_, state_,
+                                                          &start_wait_event);
+  }
+  /// Returns the next event without waiting; nothing if the queue is empty.
+  [[nodiscard]] std::optional<event> try_next_event();
 
   /// Adds the address of another node, through which this node joins the cluster. This node contacts the seed at once,
   /// and retries with increasing pauses until a member is present at that address. If `async_run` has not been called
@@ -421,11 +433,14 @@ public:
 private:
   friend class subscription;
   friend struct embedding;
+  friend struct detail::forwarding;
   struct state;
 
   [[nodiscard]] std::vector<member> find_owners(std::string_view key, std::size_t count,
                                                 const owner_options& options) const;
   static void start_run(const std::shared_ptr<state>& self, detail::completion<void(std::error_code)> done);
+  static void start_wait_event(const std::shared_ptr<state>& self, detail::completion<void(std::error_code)> done);
+  static std::error_code give_advisory_seed(const std::shared_ptr<state>& to, const endpoint& at);
   static void start_next_event(const std::shared_ptr<state>& self,
                                detail::completion<void(std::error_code, event)> done);
   static void start_ready(const std::shared_ptr<state>& self, detail::completion<void(std::error_code, endpoint)> done);

@@ -65,10 +65,9 @@ using recover_signature = void(std::error_code, recovery_report);
 /// Thread safety: all member functions may be called from any thread until the destructor begins. Completion handlers
 /// run on their associated executors. The default is the node's executor.
 /// Cancellation: every operation supports per-operation cancellation. Its comment describes the effect. A call that
-/// takes an item or acquires something consumes nothing if it is cancelled on its handler's executor, as by `||`.
-/// If the context has several threads, run such a coroutine on a strand. `||` waits for the first success: if one side
-/// throws, it keeps waiting for the other, and discards the exception. So use it only with a side that always ends,
-/// such as a timer. For work under a lock, use `async_hold`.
+/// takes an item or acquires something consumes nothing if it is cancelled on its handler's executor, as by `||` with
+/// two operands. **With more than two, Asio discards results**: use `async_wait_event`, which takes nothing.
+/// docs/embedding/asio.md has all rules for executors, threads, cancellation and shutdown.
 ///
 /// The destructor cancels all operations (`asio::error::operation_aborted`) and closes all sockets. The destructor may
 /// run at any time, even in a completion handler. The destructor does not leave the cluster: call `async_leave` first.
@@ -137,6 +136,16 @@ public:
   auto async_next_event(Token&& token) {
     return initiate<detail::event_signature, start_next_event>(std::forward<Token>(token));
   }
+
+  /// Waits until the queue has an event, and takes nothing. So it can lose any race, such as `||` with many operands.
+  /// Then call `try_next_event`. Signature: void(std::error_code). Errors: those of `async_next_event`. Cancellation:
+  /// all types.
+  template <class Token>
+  auto async_wait_event(Token&& token) {
+    return initiate<detail::done_signature, start_wait_event>(std::forward<Token>(token));
+  }
+  /// Returns the next event without waiting; nothing if the queue is empty.
+  [[nodiscard]] std::optional<node_event> try_next_event();
 
   /// Leaves the cluster: gives up the node's place in the chain, withdraws its announcement, sends `reason` to the
   /// other members, and ends `async_run`.
@@ -685,9 +694,10 @@ private:
   /// Calls `Start` with the arguments and the token's handler: at once, or later if the token defers the call.
   template <class Signature, auto Start, class Token, class... Arguments>
   auto initiate(Token&& token, Arguments... arguments) const {
-    return detail::initiate<Signature>(
-        std::forward<Token>(token), user_executor(),
-        [impl = impl_, ... arguments = std::move(arguments)](completion<Signature> done) mutable {
+    return detail::initiate_weakly<Signature>(
+        std::forward<Token>(token), user_executor(), impl_,
+        [... arguments = std::move(arguments)](const std::shared_ptr<detail::node_impl>& impl,
+                                               completion<Signature> done) mutable {
           Start(*impl, std::move(arguments)..., std::move(done));
         });
   }
@@ -696,6 +706,7 @@ private:
                                                             const membership::owner_options& options) const;
 
   static void start_run(detail::node_impl& impl, completion<detail::done_signature> done);
+  static void start_wait_event(detail::node_impl& self, detail::completion<void(std::error_code)> done);
   static void start_next_event(detail::node_impl& impl, completion<detail::event_signature> done);
   static void start_leave(detail::node_impl& impl, std::string reason, const leave_options& how,
                           completion<detail::done_signature> done);

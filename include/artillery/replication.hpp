@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -181,6 +182,17 @@ public:
   template <class Token>
   auto async_next_event(Token&& token);
 
+  /// Waits until the queue has an event, and takes nothing. So it can lose any race, such as `||` with many operands.
+  /// Then call `try_next_event`. Signature: void(std::error_code). Errors: those of `async_next_event`. Cancellation:
+  /// all types.
+  template <class Token>
+  auto async_wait_event(Token&& token) {
+    return detail::initiate_weakly<void(std::error_code)>(std::forward<Token>(token), get_executor(), binding_,
+                                                          &start_wait_event);
+  }
+  /// Returns the next event without waiting; nothing if the queue is empty.
+  [[nodiscard]] std::optional<event> try_next_event();
+
   /// Reads an object with strong consistency from this replica's memory. The call needs one look-up, sends no message,
   /// and does not wait for other replicas. This read is described in section 2.3 of the CRAQ paper. A lease replaces
   /// the paper's assumption that nodes never leave the chain. A replica that was idle for seconds holds none: the
@@ -303,6 +315,8 @@ private:
   static void start_run(const std::shared_ptr<replica_driver>& self, detail::completion<run_signature> done);
   static void start_adopt(const std::shared_ptr<replica_driver>& self, view chosen,
                           detail::completion<run_signature> done);
+  static void start_wait_event(const std::shared_ptr<replica_driver>& self,
+                               detail::completion<void(std::error_code)> done);
   static void start_next_event(const std::shared_ptr<replica_driver>& self, detail::completion<event_signature> done);
   static void start_read(const std::shared_ptr<replica_driver>& self, bytes key, consistency level,
                          const read_options& options, detail::completion<read_signature> done);
@@ -311,7 +325,9 @@ private:
   static void start_change(const std::shared_ptr<replica_driver>& self, view_change what, duration timeout,
                            detail::completion<change_signature> done);
 
+  static void give_hint(replica_driver& to, const node_id& about, peer_hint what);
   friend struct detail::replica_access;
+  friend struct detail::forwarding;
 
   std::shared_ptr<replica_driver> binding_;
 };

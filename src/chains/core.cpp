@@ -6,13 +6,13 @@
 #include <variant>
 
 #include "artillery/error.hpp"
+#include "artillery/node/peer_hints.hpp"
 #include "artillery/replication/slots.hpp"
 #include "chains/knobs.hpp"
 #include "chains/mutant.hpp"
 #include "chains/pending_changes.hpp"
 #include "chains/reports.hpp"
 #include "node/diagnosis/status_texts.hpp"
-#include "node/peer_hints.hpp"
 #include "node/root_tags.hpp"
 
 namespace artillery::chains {

@@ -30,6 +30,8 @@ class outlet {
 public:
   using reader = detail::completion<void(std::error_code, Item)>;
 
+  using waiter = detail::completion<void(std::error_code)>;
+
   /// Calls beyond `readers_max` fail with `errc::would_overflow`, or with `errc::already_running` if the limit is 1.
   /// `home` is the usual executor of their handlers, if the source is busy and has `size()`: see `state::post_turns`.
   explicit outlet(Source source, std::size_t readers_max = 1024, asio::any_io_executor home = {})
@@ -40,6 +42,14 @@ public:
 
   /// Call this in the initiating function, since it connects the cancellation slot.
   void read(reader done) { state_->read(std::move(done)); }
+  /// Like `read`, but takes nothing. It succeeds while the source has an item, which another call may take first.
+  void wait(waiter done) { state_->wait(std::move(done)); }
+  [[nodiscard]] std::optional<Item> try_take() {
+    const std::lock_guard guard{state_->mutex};
+    taken<Item> result = state_->take();
+    if (!result || result->first) return std::nullopt;
+    return std::move(result->second);
+  }
 
   /// Runs `function(Source&)` under the lock, and then serves the calls that wait.
   template <class Function>
@@ -82,25 +92,42 @@ struct outlet<Item, Source>::state : std::enable_shared_from_this<state> {
     const std::lock_guard guard{mutex};
     if (readers.size() >= readers_max)
       return done(readers_max == 1 ? errc::already_running : errc::would_overflow, placeholder());
+    readers.emplace(number_call(done.slot()), std::move(done));
+    serve();
+  }
+
+  void wait(waiter done) {
+    const auto kept = this->shared_from_this();
+    const std::lock_guard guard{mutex};
+    if (waiters.size() >= readers_max) return done(errc::would_overflow);
+    waiters.emplace(number_call(done.slot()), std::move(done));
+    serve();
+  }
+
+  /// Returns the number of a new call, and connects its slot.
+  [[nodiscard]] std::uint64_t number_call(asio::cancellation_slot slot) {
     const std::uint64_t number = ++last_number;
-    if (auto slot = done.slot(); slot.is_connected()) {
+    if (slot.is_connected()) {
       slot.assign([weak = this->weak_from_this(), number](asio::cancellation_type_t type) {
         const auto self = type == asio::cancellation_type::none ? nullptr : weak.lock();
         if (self != nullptr) self->cancel(number);
       });
     }
-    readers.emplace(number, std::move(done));
-    serve();
+    return number;
   }
 
   void cancel(std::uint64_t number) {
     const std::lock_guard guard{mutex};
     if (const auto found = readers.extract(number)) found.mapped()(asio::error::operation_aborted, placeholder());
+    if (const auto found = waiters.extract(number)) found.mapped()(asio::error::operation_aborted);
     serve();
   }
 
-  /// Wakes at most one call, which serves the next one. After `close`, it wakes all.
+  /// Wakes all waits, and at most one read, which serves the next one. After `close`, it wakes all.
   void serve() {
+    while (!waiters.empty() && has_result())
+      waiters.extract(waiters.begin())
+          .mapped()(source.empty() ? closed.value_or(std::error_code{}) : std::error_code{});
     for (auto next = readers.begin(); next != readers.end() && has_result();) {
       const std::uint64_t number = next->first;
       if (!closed && next->second.runs_on(home)) return post_turns();
@@ -173,6 +200,7 @@ struct outlet<Item, Source>::state : std::enable_shared_from_this<state> {
   const std::size_t readers_max;
   const asio::any_io_executor home;
   std::map<std::uint64_t, reader> readers;  // oldest first; the entry of a woken call is empty
+  std::map<std::uint64_t, waiter> waiters;
   std::uint64_t last_number = 0;
   std::size_t turns = 0;  // posted to `home`
   std::size_t turns_at_once = 1;

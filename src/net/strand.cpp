@@ -6,8 +6,10 @@
 #include <asio/prefer.hpp>
 #include <asio/query.hpp>
 #include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <exception>
+#include <future>
 #include <mutex>
 #include <thread>
 #include <typeinfo>
@@ -241,6 +243,15 @@ void strand::run_now(detail::task what) const {
   }
   own.runs_on.store(std::this_thread::get_id(), std::memory_order_relaxed);
   turn::end(own);
+}
+
+void strand::await_turn() const {
+  constexpr std::chrono::seconds wait_max{5};
+  if (running_in_this_thread()) return;
+  std::promise<void> until_destroyed;
+  const std::future<void> ended = until_destroyed.get_future();
+  run_now(detail::task::of([kept = std::move(until_destroyed)] {}));
+  ended.wait_for(wait_max);
 }
 
 /// If Asio cannot check types, each object gets its own strand, and each hand-over is a post.

@@ -51,6 +51,10 @@ public:
   /// the end of the turn that is running. It overtakes posted handlers, but not earlier calls of this function.
   void run_now(detail::task what) const;
 
+  /// Waits until a turn on another thread has ended, with the earlier calls of `run_now`. The wait has a limit, since
+  /// that turn may be in a log sink that waits for this thread.
+  void await_turn() const;
+
   /// Returns an executor for the constructor of an object. The object then uses this strand in place of a new one.
   [[nodiscard]] asio::any_io_executor for_sharing() const;
   /// Returns this strand as an executor on which each post is a `hand_over`.

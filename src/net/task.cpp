@@ -3,7 +3,9 @@
 #include <asio/dispatch.hpp>
 #include <asio/io_context.hpp>
 #include <asio/post.hpp>
+#include <asio/query.hpp>
 #include <memory>
+#include <mutex>
 #include <typeinfo>
 #include <utility>
 
@@ -82,6 +84,64 @@ void executor_work::post(task what, task_memory& memory) const {
 
 bool executor_work::is_on(const asio::any_io_executor& executor) const noexcept {
   return guard_ ? guard_->get_executor() == executor : context_ == plain_context_of(executor);
+}
+
+/// The `pending_call`s of one context.
+class pending_calls final : public asio::execution_context::service {
+public:
+  static const asio::execution_context::id id;
+
+  explicit pending_calls(asio::execution_context& owner) : asio::execution_context::service{owner} {}
+
+  void add(pending_call& call) {
+    const std::lock_guard guard{mutex_};
+    if (has_shut_down_) return;  // a destructor has made this call, so its object is about to end it
+    call.links.next = std::exchange(first_, &call);
+    if (call.links.next != nullptr) call.links.next->links.previous = &call;
+    call.links.list.store(this, std::memory_order_release);
+  }
+  void remove(pending_call& call) noexcept {
+    const std::lock_guard guard{mutex_};
+    if (!call.links.is_abandoned) unlink(call);
+  }
+  /// Releases the lock that `shutdown` has taken.
+  void finish_abandoning(pending_call& call) noexcept {
+    call.links.is_abandoned = true;
+    unlink(call);
+    mutex_.unlock();
+  }
+
+private:
+  void unlink(pending_call& call) noexcept {
+    (call.links.previous == nullptr ? first_ : call.links.previous->links.next) = call.links.next;
+    if (call.links.next != nullptr) call.links.next->links.previous = call.links.previous;
+    call.links.list.store(nullptr, std::memory_order_release);
+  }
+  /// A handler is destroyed outside the lock, since its objects then end their other calls.
+  void shutdown() override {
+    mutex_.lock();
+    has_shut_down_ = true;
+    for (; first_ != nullptr; mutex_.lock()) first_->abandon();
+    mutex_.unlock();
+  }
+
+  std::mutex mutex_;
+  pending_call* first_ = nullptr;
+  bool has_shut_down_ = false;
+};
+
+const asio::execution_context::id pending_calls::id;
+
+void pending_call::enlist(const asio::any_io_executor& of_object) {
+  asio::use_service<pending_calls>(asio::query(of_object, asio::execution::context)).add(*this);
+}
+
+void pending_call::leave_list() noexcept {
+  if (pending_calls* const list = links.list.load(std::memory_order_acquire)) list->remove(*this);
+}
+
+void pending_call::finish_abandoning() noexcept {
+  links.list.load(std::memory_order_relaxed)->finish_abandoning(*this);
 }
 
 }  // namespace artillery::detail

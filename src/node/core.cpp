@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "artillery/node/peer_hints.hpp"
 #include "node/chain_tags.hpp"
 #include "node/diagnosis/advice.hpp"
 #include "node/diagnosis/finding_codec.hpp"
@@ -13,7 +14,6 @@
 #include "node/keys_tag.hpp"
 #include "node/leave/leave_texts.hpp"
 #include "node/mutant.hpp"
-#include "node/peer_hints.hpp"
 #include "node/procedures/tail_request.hpp"
 #include "node/root_tags.hpp"
 
@@ -62,7 +62,7 @@ void node_core::on_event(const membership::event& what, time_point now, node_out
   }
   needs_update_ = true;
   if (const auto hint = hint_of(what)) {
-    pass_hint(*hint, out);
+    pass_hint({hint->about, hint->what}, out);
     const bool is_same_process =
         std::holds_alternative<membership::suspected>(what) || std::holds_alternative<membership::recovered>(what);
     if (!is_same_process) others_leaving_.erase(hint->about);

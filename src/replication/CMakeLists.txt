@@ -35,7 +35,8 @@ artillery_library(replication
     views/rate_floor.cpp chain/memory_policy.cpp
     views/broken_links.cpp views/failure_detector.cpp views/probation.cpp views/probe_rounds.cpp views/write_throttle.cpp
     wire/client_message.cpp wire/message.cpp wire/peer_settings.cpp wire/put_series.cpp wire/record_limits.cpp
-    client/io/client.cpp client/io/client_driver.cpp client/io/composed.cpp client/io/download.cpp client/io/lock.cpp
+    client/io/client.cpp client/io/client_driver.cpp client/io/composed.cpp client/io/download.cpp
+    client/io/end_notice.cpp client/io/lock.cpp
     client/io/lock_acquirer.cpp client/io/locked_work.cpp model/lock_acquisition.cpp
     client/io/object_handle.cpp client/io/object_operations.cpp client/io/session.cpp client/io/upload.cpp client/io/watch.cpp
     io/backup_job.cpp io/copier.cpp io/disk_session.cpp io/engine_writer.cpp io/read_front.cpp

@@ -16,7 +16,7 @@ allowed_skips=(
   "network: *"                                       # needs root, iproute2, nftables and network namespaces
   guarantees "guarantees: */*"                       # need root, and namespaces
   split packages bare-debian debian-13 kubernetes    # need root, and namespaces
-  newer-headers ports newest libcxx aarch64 workflow # need micromamba or conda
+  newer-headers newest-asio ports newest libcxx aarch64 workflow # need micromamba or conda
 )
 
 is_allowed_skip() {

@@ -7,6 +7,7 @@
 #include <asio/async_result.hpp>
 #include <asio/cancellation_signal.hpp>
 #include <asio/cancellation_type.hpp>
+#include <asio/dispatch.hpp>
 #include <asio/error.hpp>
 #include <asio/executor_work_guard.hpp>
 #include <asio/post.hpp>
@@ -33,6 +34,7 @@
 /// The rule for cancellation: a call that is cancelled on its handler's executor, before the handler has run, consumes
 /// nothing. Asio's `||` discards the result of such a call. So a call that takes an item or acquires something decides
 /// its result in `completion::resume`, where no such cancellation can come between the decision and the handler.
+/// That does not help with more than two operands of `||`: Asio nests them, and the outer one discards results.
 ///
 /// Do not use this header directly. It is public only because the function templates that take a completion token need
 /// it.
@@ -72,6 +74,20 @@ struct work_executor<asio::strand<Inner>> {
   using type = asio::any_io_executor;
 };
 
+/// Whether the library can post to this executor of a handler. That of a future would run it on Asio's global thread
+/// pool. So, like Asio's own objects, the library posts to the object's executor, and dispatches such a handler there.
+template <class Executor>
+inline constexpr bool takes_posts =
+    std::is_convertible_v<Executor, asio::any_io_executor> && !std::is_same_v<Executor, asio::system_executor>;
+
+/// The handler of a plain `use_future` runs no code of the user, so it needs no executor at all. Its future becomes
+/// ready even if the object's executor has stopped.
+template <class Handler>
+inline constexpr bool only_sets_future = false;
+template <template <class, class> class Handler, class... Args, class Allocator>
+inline constexpr bool only_sets_future<Handler<void(Args...), Allocator>> =
+    requires(Handler<void(Args...), Allocator>& handler) { handler.get_future().wait(); };
+
 /// A task for which Asio allocates memory with the allocator of a handler.
 template <class Allocator>
 struct task_with_allocator {
@@ -92,6 +108,12 @@ public:
   void post(task what, task_memory& /*memory*/) const {
     asio::post(guard_.get_executor(), task_with_allocator<Allocator>{std::move(what), allocator_});
   }
+  /// Returns a task that dispatches `what` to the executor.
+  [[nodiscard]] task relay(task what) const {
+    return task::of([guard = guard_, next = task_with_allocator<Allocator>{std::move(what), allocator_}]() mutable {
+      asio::dispatch(guard.get_executor(), std::move(next));
+    });
+  }
   [[nodiscard]] bool is_on(const asio::any_io_executor& /*executor*/) const noexcept { return false; }
 
 private:
@@ -108,26 +130,36 @@ public:
 /// The part of a held handler that does not depend on the handler's type, so that it is compiled only a few times. It
 /// counts as work until it has posted itself as a task.
 template <class Executor, class Allocator, class... Values>
-class posting_handler : public held_handler<Values...>, public task_body {
+class posting_handler : public held_handler<Values...>, public task_body, public pending_call {
 public:
-  void post(std::tuple<Values...>&& values) final {
+  void post(std::tuple<Values...>&& values) override {
     task self{this};
+    if (!delist()) return;
     values_.emplace(std::move(values));
     // Another thread may destroy this object as soon as it is posted.
     const auto work = std::move(work_);
     const auto object_work = std::move(object_work_);
-    work.post(std::move(self), memory_);
+    if constexpr (takes_posts<Executor>)
+      work.post(std::move(self), memory_);
+    else
+      object_work->post(work.relay(std::move(self)), memory_);
   }
   void schedule(task what) final {
-    const auto object_work = std::move(object_work_);
-    work_.post(std::move(what), memory_);
+    if (is_abandoned()) return;
+    if constexpr (takes_posts<Executor>) {
+      const auto object_work = std::move(object_work_);
+      work_.post(std::move(what), memory_);
+    } else {
+      object_work_->post(work_.relay(std::move(what)), memory_);
+    }
   }
   void call_now(std::tuple<Values...>&& values) final {
+    if (!delist()) return static_cast<task_body*>(this)->drop();
     values_.emplace(std::move(values));
     this->run();
   }
   [[nodiscard]] bool runs_on(const asio::any_io_executor& executor) const noexcept final {
-    return work_.is_on(executor);
+    return !is_abandoned() && work_.is_on(executor);
   }
 
 protected:
@@ -140,6 +172,11 @@ protected:
 
   [[nodiscard]] const Allocator& allocator() const noexcept { return allocator_; }
   [[nodiscard]] std::tuple<Values...> take_values() { return std::move(*values_); }
+  /// Ends the work on both executors, whose contexts may end before this object.
+  void end_work() noexcept {
+    [[maybe_unused]] const auto ended = std::move(work_);
+    object_work_.reset();
+  }
 
 private:
   handler_work<Executor, Allocator> work_;
@@ -184,26 +221,42 @@ public:
     }
   }
 
+  /// Whether the end of the context must destroy the handler: see `pending_call`. An allocator with a state excludes
+  /// that, since the handler may own this object's memory.
+  static constexpr bool is_enlisted =
+      !std::is_trivially_destructible_v<Handler> && !only_sets_future<Handler> && std::is_empty_v<own_allocator>;
+
+  void post(std::tuple<Values...>&& values) override {
+    only_sets_future<Handler> ? this->call_now(std::move(values)) : base::post(std::move(values));
+  }
   void run() override { call(std::index_sequence_for<Values...>{}); }
 
   void drop() noexcept override {
-    [[maybe_unused]] const Handler handler{std::move(handler_)};  // it may own the memory
+    static_cast<void>(this->delist());
+    [[maybe_unused]] const std::optional<Handler> handler{std::move(handler_)};  // it may own the memory
     free();
   }
 
 private:
+  void abandon() noexcept override {
+    [[maybe_unused]] const std::optional<Handler> handler{std::move(handler_)};
+    handler_.reset();
+    this->end_work();
+    this->finish_abandoning();
+  }
+
   // The base is constructed before the handler is moved. A moved-from handler may have no cancellation slot.
   held_handler_of(Handler&& handler, const asio::any_io_executor& executor)
       : base{asio::get_associated_cancellation_slot(handler), executor_for(handler, executor), executor,
              asio::get_associated_allocator(handler)},
-        handler_{std::move(handler)} {}
+        handler_{std::in_place, std::move(handler)} {}
   ~held_handler_of() = default;
 
   // Moves all members to the stack and frees the memory before the handler runs. The handler may start the next
   // operation, which can then reuse the memory.
   template <std::size_t... Index>
   void call(std::index_sequence<Index...>) {
-    Handler handler{std::move(handler_)};
+    Handler handler{std::move(*handler_)};
     [[maybe_unused]] std::tuple<Values...> values = this->take_values();
     free();
     std::move(handler)(std::move(std::get<Index>(values))...);
@@ -215,19 +268,21 @@ private:
     memory.deallocate(this, 1);
   }
 
-  Handler handler_;
+  std::optional<Handler> handler_;  // empty once it is abandoned
 };
 
 template <class Signature>
 class completion;
+/// Connects the modules: see `event_feed.hpp`.
+struct forwarding;
 
 /// A type-erased completion handler. A `completion` is move-only, allocates memory once (with the handler's allocator),
 /// and calls the handler at most once.
 ///
 /// A `completion` counts as work on the handler's executor, so the execution context runs until the completion is
 /// called. Calling the completion posts the handler to that executor. The handler never runs inside the call, so an
-/// object may complete operations in the middle of its own work. If a completion is destroyed before it is called, for
-/// example because an io_context is destroyed, the handler is destroyed without a call.
+/// object may complete operations in the middle of its own work. If a completion is destroyed before it is called, the
+/// handler is destroyed without a call.
 template <class... Args>
 class completion<void(Args...)> {
 public:
@@ -240,6 +295,16 @@ public:
   completion(completion&& other, const asio::any_io_executor& /*executor*/) noexcept : completion{std::move(other)} {}
   /// Takes ownership of `held`.
   explicit completion(held_handler<std::decay_t<Args>...>* held) noexcept : held_{held} {}
+  /// For the handler of a user's call. The end of the executor's context destroys it, wherever this completion is.
+  template <class Handler>
+  [[nodiscard]] static completion of_call(Handler&& handler, const asio::any_io_executor& executor) {
+    completion made{std::forward<Handler>(handler), executor};
+    if constexpr (!std::is_same_v<std::decay_t<Handler>, completion>) {
+      using held = held_handler_of<std::decay_t<Handler>, std::decay_t<Args>...>;
+      if constexpr (held::is_enlisted) static_cast<held*>(made.held_)->enlist(executor);
+    }
+    return made;
+  }
   completion(completion&& other) noexcept : held_{std::exchange(other.held_, nullptr)} {}
   completion& operator=(completion&& other) noexcept {
     completion moved{std::move(other)};
@@ -282,6 +347,11 @@ private:
   held_handler<std::decay_t<Args>...>* held_ = nullptr;
 };
 
+template <class... Args>
+void abort_call(completion<void(std::error_code, Args...)>& done) {
+  done(asio::error::operation_aborted, std::decay_t<Args>{}...);
+}
+
 /// The initiation function object that is passed to `asio::async_initiate`. The object erases the handler's type and
 /// calls `Initiation` with the resulting completion.
 ///
@@ -303,12 +373,12 @@ public:
     // A suspended coroutine keeps this object in its frame, and the state that the initiation shares keeps the frame
     // alive. Nothing would break this reference cycle. So move the initiation out of this object before calling it.
     Initiation once{std::move(initiation_)};
-    std::move(once)(completion<Signature>{std::forward<Handler>(handler), executor_});
+    std::move(once)(completion<Signature>::of_call(std::forward<Handler>(handler), executor_));
   }
   template <class Handler>
   void operator()(Handler&& handler) const& {
     Initiation copy{initiation_};
-    std::move(copy)(completion<Signature>{std::forward<Handler>(handler), executor_});
+    std::move(copy)(completion<Signature>::of_call(std::forward<Handler>(handler), executor_));
   }
 
 private:
@@ -323,6 +393,20 @@ template <class Signature, class Token, class Initiation>
 auto initiate(Token&& token, const asio::any_io_executor& executor, Initiation initiation) {
   return asio::async_initiate<Token, Signature>(
       erasing_initiation<Signature, Initiation>{executor, std::move(initiation)}, token);
+}
+
+/// Like `initiate`, for an object whose state ends with its last owner. A call that has not started yet must not be
+/// one. `start(owner, completion)` gets the state; if that is gone, the call ends with `operation_aborted`.
+template <class Signature, class Token, class State, class Start>
+auto initiate_weakly(Token&& token, const asio::any_io_executor& executor, const std::shared_ptr<State>& state,
+                     Start start) {
+  return initiate<Signature>(std::forward<Token>(token), executor,
+                             [weak = std::weak_ptr{state}, is_null = state == nullptr,
+                              start = std::move(start)](completion<Signature> done) mutable {
+                               const std::shared_ptr<State> owner = weak.lock();
+                               if (owner == nullptr && !is_null) return abort_call(done);
+                               start(owner, std::move(done));
+                             });
 }
 
 /// Connects a cancellation slot to an operation. When cancellation is requested, `cancel(Owner&)` runs on

@@ -3,6 +3,7 @@
 #include <asio/any_io_executor.hpp>
 #include <asio/execution_context.hpp>
 #include <asio/executor_work_guard.hpp>
+#include <atomic>
 #include <cstddef>
 #include <optional>
 #include <utility>
@@ -101,6 +102,47 @@ private:
 
   asio::execution_context* context_;                                       // an `io_context`, or null
   std::optional<asio::executor_work_guard<asio::any_io_executor>> guard_;  // otherwise
+};
+
+/// The place of a `pending_call` in the list of its context.
+struct pending_links {
+  std::atomic<class pending_calls*> list{nullptr};
+  class pending_call* previous = nullptr;
+  pending_call* next = nullptr;
+  bool is_abandoned = false;
+};
+
+/// A call whose handler may own the object that stores it, as a coroutine owns its local node. Asio destroys the
+/// handlers of its own objects with their context. This class does that for ours, wherever they are stored.
+class pending_call {
+public:
+  pending_call(const pending_call&) = delete;
+  pending_call& operator=(const pending_call&) = delete;
+
+  /// From now on, the end of this executor's context calls `abandon`.
+  void enlist(const asio::any_io_executor& of_object);
+  /// Moves the handler out of this object, calls `finish_abandoning`, and only then destroys the handler.
+  virtual void abandon() noexcept = 0;
+
+  pending_links links;  ///< they belong to the list
+
+protected:
+  pending_call() = default;
+  ~pending_call() = default;
+
+  /// Undoes `enlist`. Returns false if that is too late: the handler is gone.
+  [[nodiscard]] bool delist() noexcept {
+    if (links.list.load(std::memory_order_acquire) != nullptr) leave_list();
+    return !links.is_abandoned;
+  }
+  [[nodiscard]] bool is_abandoned() const noexcept {
+    return links.list.load(std::memory_order_acquire) == nullptr && links.is_abandoned;
+  }
+  /// Another thread may free this object from here on.
+  void finish_abandoning() noexcept;
+
+private:
+  void leave_list() noexcept;
 };
 
 }  // namespace artillery::detail

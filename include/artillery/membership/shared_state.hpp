@@ -52,6 +52,15 @@ public:
         });
   }
 
+  /// Waits until the queue has an update, and takes nothing. So it can lose any race, such as `||` with many operands.
+  /// Then call `try_next`. Signature: void(std::error_code). Errors: those of `async_next`. Cancellation: all types.
+  template <class Token>
+  auto async_wait(Token&& token) {
+    return detail::initiate_weakly<void(std::error_code)>(std::forward<Token>(token), executor_, inner_, &start_wait);
+  }
+  /// Returns the next update without waiting; nothing if the queue is empty.
+  [[nodiscard]] std::optional<map_update> try_next();
+
   /// Returns the argument of `shared_state::subscribe`.
   [[nodiscard]] const std::string& prefix() const noexcept;
   /// Returns the executor on which completion handlers run, unless they have one of their own.
@@ -62,6 +71,7 @@ private:
   struct inner;
   map_subscription(asio::any_io_executor executor, std::shared_ptr<inner> made)
       : executor_{std::move(executor)}, inner_{std::move(made)} {}
+  static void start_wait(const std::shared_ptr<inner>& self, detail::completion<void(std::error_code)> done);
   static void start_next(const std::shared_ptr<inner>& of, detail::completion<void(std::error_code, map_update)> done);
 
   asio::any_io_executor executor_;

@@ -2,6 +2,7 @@
 
 #include <asio/any_io_executor.hpp>
 #include <memory>
+#include <optional>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -46,6 +47,15 @@ public:
         });
   }
 
+  /// Waits until the queue has an event, and takes nothing. So it can lose any race, such as `||` with many operands.
+  /// Then call `try_next`. Signature: void(std::error_code). Errors: those of `async_next`. Cancellation: all types.
+  template <class Token>
+  auto async_wait(Token&& token) {
+    return detail::initiate_weakly<void(std::error_code)>(std::forward<Token>(token), executor_, inner_, &start_wait);
+  }
+  /// Returns the next event without waiting; nothing if the queue is empty.
+  [[nodiscard]] std::optional<event> try_next();
+
   /// Returns the argument of `cluster::subscribe`.
   [[nodiscard]] const std::string& topic() const noexcept;
   /// Returns the executor on which completion handlers run, unless they have one of their own.
@@ -57,6 +67,7 @@ private:
   struct inner;
   subscription(asio::any_io_executor executor, std::shared_ptr<inner> made)
       : executor_{std::move(executor)}, inner_{std::move(made)} {}
+  static void start_wait(const std::shared_ptr<inner>& self, detail::completion<void(std::error_code)> done);
   static void start_next(const std::shared_ptr<inner>& of, detail::completion<void(std::error_code, event)> done);
 
   asio::any_io_executor executor_;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <span>
 #include <system_error>
 #include <utility>
 #include <variant>
@@ -14,15 +15,21 @@
 
 namespace artillery {
 
+namespace detail {
+
+[[nodiscard]] inline std::span<const endpoint> seeds_in(const discovery::event& what) noexcept {
+  if (const auto* found = std::get_if<discovery::found>(&what)) return found->what.endpoints;
+  if (const auto* updated = std::get_if<discovery::updated>(&what)) return updated->what.endpoints;
+  return {};
+}
+
+}  // namespace detail
+
 /// Passes one event of discovery to membership: every endpoint of a service that was found or updated becomes an
 /// advisory seed of `cluster` (`cluster::add_advisory_seed`). Other events have no effect.
 inline void forward_seed(const discovery::event& what, membership::cluster& cluster) {
-  const auto add = [&cluster](const discovery::service& service) {
-    // An error is ignored: a seed without a port is unusable, and no caller waits for the result.
-    for (const endpoint& at : service.endpoints) static_cast<void>(cluster.add_advisory_seed(at));
-  };
-  if (const auto* found = std::get_if<discovery::found>(&what)) add(found->what);
-  if (const auto* updated = std::get_if<discovery::updated>(&what)) add(updated->what);
+  // An error is ignored: a seed without a port is unusable, and no caller waits for the result.
+  for (const endpoint& at : detail::seeds_in(what)) static_cast<void>(cluster.add_advisory_seed(at));
 }
 
 /// Passes the nodes that discovery finds to membership. Every endpoint of a service that `beacon` reports as found or
@@ -31,16 +38,11 @@ inline void forward_seed(const discovery::event& what, membership::cluster& clus
 /// Completes: when the operation is cancelled, or with the error of the beacon's `async_run`.
 /// Signature: void(std::error_code).
 /// Cancellation: all types.
-/// Lifetime: neither object may be moved or destroyed before the operation has completed. To end the operation, cancel
-/// it or end the beacon's `async_run`.
+/// Lifetime: both objects may be moved or destroyed. Without the cluster, the operation ends at the next event.
 template <class Token>
 auto async_forward_seeds(discovery::beacon& beacon, membership::cluster& cluster, Token&& token) {
-  return detail::initiate<void(std::error_code)>(
-      std::forward<Token>(token), beacon.get_executor(),
-      [&beacon, &cluster](detail::completion<void(std::error_code)> done) {
-        detail::feed<discovery::event>(
-            beacon, [&cluster](const discovery::event& what) { forward_seed(what, cluster); }, std::move(done));
-      });
+  return detail::forwarding::start<discovery::event>(beacon, detail::forwarding::to_cluster(cluster, &detail::seeds_in),
+                                                     std::forward<Token>(token));
 }
 /// Deprecated name of `async_forward_seeds`.
 template <class Token>

@@ -307,6 +307,17 @@ public:
         });
   }
 
+  /// Waits until the queue has an event, and takes nothing. So it can lose any race, such as `||` with many operands.
+  /// Then call `try_next_event`. Signature: void(std::error_code). Errors: those of `async_next_event`. Cancellation:
+  /// all types.
+  template <class Token>
+  auto async_wait_event(Token&& token) {
+    return detail::initiate_weakly<void(std::error_code)>(std::forward<Token>(token), get_executor(), binding_,
+                                                          &start_wait_event);
+  }
+  /// Returns the next event without waiting; nothing if the queue is empty.
+  [[nodiscard]] std::optional<quorum_event> try_next_event();
+
   /// Sets the voters of an authority that was configured without voters.
   /// Returns: errc::invalid_argument if the list is empty or invalid (see `quorum_config::voters`). The voters are then
   /// unchanged. If the voters are already known, a different list is ignored and a message is logged.
@@ -377,6 +388,7 @@ private:
                               detail::completion<void(std::error_code, view)> done);
   static void start_change_voter(const binding& self, const voter_change& what,
                                  detail::completion<void(std::error_code, view)> done);
+  static void start_wait_event(const binding& self, detail::completion<void(std::error_code)> done);
   static void start_next_event(const binding& self, detail::completion<void(std::error_code, quorum_event)> done);
 
   binding binding_;

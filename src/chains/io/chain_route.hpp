@@ -28,6 +28,7 @@ public:
     return calls_->access_executor();
   }
   [[nodiscard]] std::size_t value_size_max() const noexcept override { return calls_->value_size_max(); }
+  [[nodiscard]] replication::end_notice& ending() noexcept override { return calls_->ending(); }
   void read(bytes key, replication::consistency level, const replication::read_options& options,
             detail::completion<replication::read_signature> done) override;
   void write(replication::write&& what, const replication::write_options& options,

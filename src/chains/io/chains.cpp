@@ -33,16 +33,39 @@ private:
   const config chains_;
 };
 
+/// Finishes a call exactly once. One that its node drops ends with `operation_aborted`.
+template <class Completion, class Finish>
+class open_call {
+public:
+  open_call(net::strand strand, Completion done, Finish finish)
+      : strand_{std::move(strand)}, done_{std::move(done)}, finish_{std::move(finish)} {}
+  open_call(const open_call&) = delete;
+  open_call& operator=(const open_call&) = delete;
+  ~open_call() { end({0, asio::error::operation_aborted}); }
+
+  [[nodiscard]] const net::strand& executor() const noexcept { return strand_; }
+  void end(call_result result) {
+    if (Completion done = std::move(done_)) finish_(done, std::move(result));
+  }
+
+private:
+  net::strand strand_;
+  Completion done_;
+  Finish finish_;
+};
+
 /// `finish` receives the completion and the result.
 template <class Request = operator_calls::request, class Completion, class Finish>
 void begin_call(const call_detail::chains_at& at, const Request& asked, Completion done, Finish finish) {
   if (at == nullptr) return finish(done, call_result{0, errc::invalid_configuration});
   const auto driver = std::static_pointer_cast<chains_driver>(at);
+  const asio::cancellation_slot slot = done.slot();
+  const auto call = std::make_shared<open_call<Completion, Finish>>(driver->strand(), std::move(done), finish);
+  detail::on_cancel(slot, call, [](auto& own) { own.end({0, asio::error::operation_aborted}); });
   // A queued call must not keep the node alive.
-  auto begin = [weak = std::weak_ptr{driver}, asked, finish, kept = std::make_shared<Completion>(std::move(done))] {
-    const auto alive = weak.lock();
-    if (alive == nullptr) return finish(*kept, call_result{0, asio::error::operation_aborted});
-    alive->begin(asked, [kept, finish](call_result result) { finish(*kept, std::move(result)); });
+  auto begin = [weak = std::weak_ptr{driver}, asked, call] {
+    if (const auto alive = weak.lock())
+      alive->begin(asked, [call](call_result result) { call->end(std::move(result)); });
   };
   net::dispatch_task(driver->strand(), detail::task::of(std::move(begin)));
 }

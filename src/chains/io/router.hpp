@@ -31,6 +31,7 @@ public:
     return routes_.front()->access_executor();
   }
   [[nodiscard]] std::size_t value_size_max() const noexcept override { return routes_.front()->value_size_max(); }
+  [[nodiscard]] replication::end_notice& ending() noexcept override { return routes_.front()->ending(); }
   void read(bytes key, replication::consistency level, const replication::read_options& options,
             detail::completion<replication::read_signature> done) override;
   void write(replication::write&& what, const replication::write_options& options,

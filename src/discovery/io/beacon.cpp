@@ -34,7 +34,9 @@ beacon::beacon(asio::any_io_executor executor, config options) : executor_{execu
 }
 
 beacon::~beacon() {
-  if (state_ != nullptr) state_->shut_down();
+  if (state_ == nullptr) return;
+  state_->shut_down();
+  state_->executor().await_turn();
 }
 
 beacon::beacon(beacon&& other) noexcept = default;
@@ -92,6 +94,14 @@ void beacon::browse(std::string_view type) {
 void beacon::stop_browse(std::string_view type) {
   state_->sound.stop_browse(type);
   net::submit(state_, [type = std::string{type}](state& self) { self.stop_browse(type); });
+}
+
+void beacon::start_wait_event(const std::shared_ptr<state>& self, detail::completion<void(std::error_code)> done) {
+  self->events.wait(std::move(done));
+}
+
+std::optional<event> beacon::try_next_event() {
+  return state_->events.try_take();
 }
 
 void beacon::start_next_event(const std::shared_ptr<state>& self,

@@ -27,6 +27,7 @@ cluster::~cluster() {
   if (state_ == nullptr) return;
   state_->map_file.close();  // another node may open the file before the strand stops this one
   state_->shut_down();
+  state_->executor().await_turn();  // a successor may need the port
 }
 
 cluster::cluster(cluster&& other) noexcept = default;
@@ -40,6 +41,14 @@ cluster& cluster::operator=(cluster&& other) noexcept {
 
 void cluster::start_run(const std::shared_ptr<state>& self, detail::completion<void(std::error_code)> done) {
   self->run(std::move(done));
+}
+
+void cluster::start_wait_event(const std::shared_ptr<state>& self, detail::completion<void(std::error_code)> done) {
+  self->events.wait(std::move(done));
+}
+
+std::optional<event> cluster::try_next_event() {
+  return state_->events.try_take();
 }
 
 void cluster::start_next_event(const std::shared_ptr<state>& self,
@@ -162,8 +171,12 @@ std::error_code cluster::add_seed(const endpoint& at) {
 }
 
 std::error_code cluster::add_advisory_seed(const endpoint& at) {
+  return give_advisory_seed(state_, at);
+}
+
+std::error_code cluster::give_advisory_seed(const std::shared_ptr<state>& to, const endpoint& at) {
   if (at.is_none()) return errc::invalid_argument;
-  net::submit(state_, [at](state& self) { self.add_seed(at, seed_kind::advisory); });
+  net::submit(to, [at](state& self) { self.add_seed(at, seed_kind::advisory); });
   return {};
 }
 

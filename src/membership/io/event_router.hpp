@@ -21,8 +21,10 @@ public:
   event_router(const asio::any_io_executor& user, const config& limits)
       : own_{user, limits.event_queue_max, limits.event_queue_bytes_max} {}
 
-  /// Implements `cluster::async_next_event`. Any thread.
+  // These three serve the main queue. Any thread.
   void read(detail::completion<void(std::error_code, event)> done) { own_.queue.read(std::move(done)); }
+  void wait(detail::completion<void(std::error_code)> done) { own_.queue.wait(std::move(done)); }
+  [[nodiscard]] std::optional<event> try_take() { return own_.queue.try_take(); }
 
   void subscribe(const std::string& topic, std::shared_ptr<cluster_queue> queue);
   void unsubscribe(const std::string& topic, const std::shared_ptr<cluster_queue>& queue);

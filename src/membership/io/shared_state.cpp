@@ -26,6 +26,14 @@ const std::string& map_subscription::prefix() const noexcept {
   return *inner_->stream->inspect([](const map_reader& reader) { return &reader.prefix(); });  // it never changes
 }
 
+void map_subscription::start_wait(const std::shared_ptr<inner>& self, detail::completion<void(std::error_code)> done) {
+  self->stream->wait(std::move(done));
+}
+
+std::optional<map_update> map_subscription::try_next() {
+  return inner_->stream->try_take();
+}
+
 void map_subscription::start_next(const std::shared_ptr<inner>& of,
                                   detail::completion<void(std::error_code, map_update)> done) {
   of->stream->read(std::move(done));

@@ -47,6 +47,14 @@ const std::string& subscription::topic() const noexcept {
   return inner_->topic;
 }
 
+void subscription::start_wait(const std::shared_ptr<inner>& self, detail::completion<void(std::error_code)> done) {
+  self->events->queue.wait(std::move(done));
+}
+
+std::optional<event> subscription::try_next() {
+  return inner_->events->queue.try_take();
+}
+
 void subscription::start_next(const std::shared_ptr<inner>& of, detail::completion<void(std::error_code, event)> done) {
   of->events->queue.read(std::move(done));
 }

@@ -79,6 +79,7 @@ public:
     return strand_.user_executor();
   }
   [[nodiscard]] std::size_t value_size_max() const noexcept override { return value_size_max_; }
+  [[nodiscard]] replication::end_notice& ending() noexcept override { return ending_; }
   void run_query(std::shared_ptr<const replication::query> asked, replication::consistency level,
                  const replication::read_options& options, completion<replication::query_signature> done) override;
   void run_plan(bytes plan, const replication::write_options& options,
@@ -144,6 +145,7 @@ private:
   calls under_way_;                                     ///< only those that can be cancelled
   std::multimap<time_point, std::uint64_t> deadlines_;  ///< deadlines of the waiting calls
   asio::steady_timer timer_;
+  replication::end_notice ending_;
 };
 
 }  // namespace artillery::detail

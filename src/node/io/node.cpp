@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <future>
 #include <utility>
 
 #include "base/metrics.hpp"
@@ -20,17 +19,6 @@
 namespace artillery {
 
 namespace {
-
-/// A handler of the node that runs on another thread keeps the node until it returns, and may still write to its
-/// directory. The wait has a limit, since that handler may be in a log sink that waits for this thread.
-void await_running_handler(const net::strand& on) {
-  constexpr std::chrono::seconds wait_max{5};
-  if (on.running_in_this_thread()) return;
-  std::promise<void> until_destroyed;
-  const std::future<void> ended = until_destroyed.get_future();
-  on.run_now(detail::task::of([kept = std::move(until_destroyed)] {}));
-  ended.wait_for(wait_max);
-}
 
 /// Checked before membership is used: after the node has ended, membership would return the reason for that and not
 /// `not_running`.
@@ -78,7 +66,7 @@ node::~node() {
   impl_->observers().notify(&detail::node_observer::on_destroyed);
   const net::strand strand = impl_->executor();
   impl_.reset();
-  await_running_handler(strand);
+  strand.await_turn();  // a handler on another thread keeps the node until it returns, and may write to its directory
 }
 
 node detail::node_embedding::share(const node& at) {
@@ -212,8 +200,16 @@ void node::start_run(detail::node_impl& impl, completion<detail::done_signature>
   impl.run(std::move(done));
 }
 
+void node::start_wait_event(detail::node_impl& self, detail::completion<void(std::error_code)> done) {
+  self.events().wait(std::move(done));
+}
+
+std::optional<node_event> node::try_next_event() {
+  return impl_->events().try_take();
+}
+
 void node::start_next_event(detail::node_impl& impl, completion<detail::event_signature> done) {
-  impl.next_event(std::move(done));
+  impl.events().read(std::move(done));
 }
 
 void node::start_wait_synced(detail::node_impl& impl, duration timeout, completion<detail::done_signature> done) {

@@ -350,10 +350,6 @@ void node_impl::carry_out(node_output output) {
 
 // --- the user's calls ---
 
-void node_impl::next_event(completion<event_signature> waiting) {
-  events_->queue.read(std::move(waiting));
-}
-
 void node_impl::warn(std::string text) {
   submit(done{}, [text = std::move(text)](node_impl& self, done) { self.modules_.log(log_level::warning, text); });
 }

@@ -41,7 +41,7 @@ public:
   [[nodiscard]] node_observers& observers() const noexcept { return *observers_; }
 
   void run(done when_over);
-  void next_event(completion<event_signature> waiting);
+  [[nodiscard]] net::event_queue<node_event>& events() noexcept { return events_->queue; }
   void warn(std::string text);
   void set_tags(membership::tag_map tags);
   [[nodiscard]] membership::tag_map tags() const;

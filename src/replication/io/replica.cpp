@@ -32,7 +32,9 @@ replica& replica::operator=(replica&& other) noexcept {
 }
 
 replica::~replica() {
-  if (binding_) binding_->let_go();  // a handle that was moved from has none
+  if (!binding_) return;  // a handle that was moved from has none
+  binding_->let_go();
+  if (!binding_->is_embedded()) binding_->executor().await_turn();
 }
 
 const asio::any_io_executor& replica::get_executor() const noexcept {
@@ -48,8 +50,17 @@ void replica::start_adopt(const std::shared_ptr<replica_driver>& self, view chos
   self->adopt(std::move(chosen), std::move(done));
 }
 
+void replica::start_wait_event(const std::shared_ptr<replica_driver>& self,
+                               detail::completion<void(std::error_code)> done) {
+  self->events().wait(std::move(done));
+}
+
+std::optional<event> replica::try_next_event() {
+  return binding_->events().try_take();
+}
+
 void replica::start_next_event(const std::shared_ptr<replica_driver>& self, detail::completion<event_signature> done) {
-  self->next_event(std::move(done));
+  self->events().read(std::move(done));
 }
 
 void replica::start_read(const std::shared_ptr<replica_driver>& self, bytes key, consistency level,
@@ -90,7 +101,11 @@ void replica::cancel_retire() {
 }
 
 void replica::hint(const node_id& about, peer_hint what) {
-  binding_->hint(about, what);
+  give_hint(*binding_, about, what);
+}
+
+void replica::give_hint(replica_driver& to, const node_id& about, peer_hint what) {
+  to.hint(about, what);
 }
 
 local_read replica::try_read(std::string_view key) const {

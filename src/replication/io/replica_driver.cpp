@@ -1070,10 +1070,6 @@ log_sink replica_driver::shared_log() {
   };
 }
 
-void replica_driver::next_event(detail::completion<event_signature> done) {
-  events_.read(std::move(done));
-}
-
 endpoint replica_driver::reached_at() const {
   if (advertised_ == endpoint{}) return bound_;
   return advertised_.none() ? advertised_.with_port(bound_.port()) : advertised_;

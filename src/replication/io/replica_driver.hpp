@@ -47,7 +47,7 @@ public:
 
   // --- any thread ---
   void adopt(view chosen, detail::completion<run_signature> done);
-  void next_event(detail::completion<event_signature> done);
+  [[nodiscard]] net::event_queue<event>& events() noexcept { return events_; }
   void read(bytes key, consistency level, const read_options& options, detail::completion<read_signature> done);
   void run_query(std::shared_ptr<const query> asked, consistency level, const read_options& options,
                  detail::completion<query_signature> done);
@@ -61,7 +61,12 @@ public:
   /// See `embedding::prioritise_writes`.
   void prioritise_writes() noexcept { has_priority_ = true; }
   /// See `embedding::await_release`.
-  void await_release(detail::completion<run_signature> done) { on_released_ = std::move(done); }
+  void await_release(detail::completion<run_signature> done) {
+    on_released_ = std::move(done);
+    is_embedded_ = true;
+  }
+  /// Whether a node waits for its end, so that the destructor need not.
+  [[nodiscard]] bool is_embedded() const noexcept { return is_embedded_; }
   void retire();
   void stay();
   /// See `embedding::use_private_register`.
@@ -278,6 +283,7 @@ private:
   space_claim claimed_;
   bool has_priority_ = false;
   net::event_queue<event> events_;
+  std::atomic<bool> is_embedded_{false};
   pending_operations<change_signature> changes_;
   engine_barriers barriers_;
   pending_operations<void(std::error_code)> barrier_calls_;

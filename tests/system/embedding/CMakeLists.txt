@@ -2,8 +2,9 @@ artillery_tier(system)
 
 # A node as the guest of a program that uses ordinary Asio idioms.
 if(TARGET artillery_admin)
-  artillery_test(embedding_tests SOURCES cancellation_test.cpp guest_test.cpp messages_test.cpp
+  artillery_test(embedding_tests SOURCES cancellation_test.cpp guest_test.cpp messages_test.cpp modules_test.cpp
     LINKS admin chains node discovery membership replication LABELS tsan WAITS)
+  artillery_test(contract_tests SOURCES contract_test.cpp LINKS admin chains node LABELS tsan WAITS)
   if(TARGET artillery_rocksdb_store)
     target_link_libraries(embedding_tests PRIVATE artillery_rocksdb_store)
     target_compile_definitions(embedding_tests PRIVATE HAS_ROCKSDB)

@@ -9,6 +9,7 @@
 
 #include "artillery/detail/async.hpp"
 #include "artillery/replication/options.hpp"
+#include "replication/client/io/end_notice.hpp"
 #include "replication/model/query.hpp"
 
 namespace artillery::replication {
@@ -35,6 +36,8 @@ public:
   [[nodiscard]] virtual const asio::any_io_executor& access_executor() const noexcept = 0;
   /// The limit of this client or node. The chain's may be lower.
   [[nodiscard]] virtual std::size_t value_size_max() const noexcept = 0;
+  /// It is given once all calls fail for good.
+  [[nodiscard]] virtual end_notice& ending() noexcept = 0;
 
   /// The write has passed `is_valid_object_call`, and its value is within the limit.
   virtual void write(replication::write&& what, const write_options& options,

@@ -43,6 +43,7 @@ public:
              detail::completion<write_signature> done) override;
   [[nodiscard]] const asio::any_io_executor& access_executor() const noexcept override { return user_executor(); }
   [[nodiscard]] std::size_t value_size_max() const noexcept override { return config_.value_size_max; }
+  [[nodiscard]] end_notice& ending() noexcept override { return ending_; }
   void run_query(std::shared_ptr<const query> asked, consistency level, const read_options& options,
                  detail::completion<query_signature> done) override;
   void run_poll(query asked, const read_options& options, change_receiver&& early,
@@ -149,6 +150,7 @@ private:
   const std::error_code fault_;
   std::atomic<request_id> next_request_{1};
   inbox<call> inbox_;
+  end_notice ending_;
   transport_figures transport_figures_;
 
   mutable std::mutex mutex_;

@@ -68,6 +68,7 @@ std::shared_ptr<session_binding> session_binding::keep(const std::shared_ptr<cha
                                                        duration time_to_live, time_point opened_at) {
   auto session = std::make_shared<session_binding>(chain, id, time_to_live, opened_at);
   session->on_strand([self = session.get()] { self->advance(); });
+  chain->ending().add(session);
   return session;
 }
 
@@ -139,6 +140,10 @@ void session_binding::let_go() {
     is_closed_ = true;
     end({});
   });
+}
+
+void session_binding::on_chain_ended() {
+  detail::post_task(executor(), detail::task::of([this, alive = shared_from_this()] { end(errc::session_ended); }));
 }
 
 // --- the handle ---

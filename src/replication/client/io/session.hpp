@@ -24,7 +24,7 @@ struct session_locks {
 };
 
 /// Renews a session until it is closed. It is behind a `client_session`, and keeps the pieces of an upload.
-class session_binding final : public composed {
+class session_binding final : public composed, public end_notice::listener {
 public:
   using done = detail::completion<void(std::error_code)>;
 
@@ -46,6 +46,7 @@ public:
   void close(done when_closed);
   /// Stops the renewals, and leaves the session as it is.
   void let_go();
+  void on_chain_ended() override;
 
 private:
   using closers = std::vector<done>;

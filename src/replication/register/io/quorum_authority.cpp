@@ -73,7 +73,9 @@ quorum_authority::quorum_authority(asio::any_io_executor executor, quorum_config
 }
 
 quorum_authority::~quorum_authority() {
-  if (binding_ != nullptr) binding_->shut_down();
+  if (binding_ == nullptr) return;
+  binding_->shut_down();
+  binding_->executor().await_turn();
 }
 
 quorum_authority::quorum_authority(quorum_authority&& other) noexcept = default;
@@ -122,6 +124,14 @@ void quorum_authority::start_hand_over(const binding& self, const voter_hand_ove
                                        detail::completion<void(std::error_code, view)> done) {
   net::submit(self,
               [what, done = std::move(done)](quorum_driver& of) mutable { of.change_voter(what, std::move(done)); });
+}
+
+void quorum_authority::start_wait_event(const binding& self, detail::completion<void(std::error_code)> done) {
+  self->events.wait(std::move(done));
+}
+
+std::optional<quorum_event> quorum_authority::try_next_event() {
+  return binding_->events.try_take();
 }
 
 void quorum_authority::start_next_event(const binding& self,

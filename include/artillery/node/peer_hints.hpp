@@ -3,12 +3,20 @@
 #include <optional>
 #include <variant>
 
-#include "node/node_actions.hpp"
+#include "artillery/membership/types.hpp"
+#include "artillery/replication/types.hpp"
+
+// Do not use this header directly. It is public only because `forward_hint` needs it.
 
 namespace artillery::detail {
 
+struct hint_about {
+  node_id about;
+  replication::peer_hint what;
+};
+
 /// Returns what an event of membership means for a replica. No value if it means nothing.
-[[nodiscard]] inline std::optional<action::hint> hint_of(const membership::event& what) noexcept {
+[[nodiscard]] inline std::optional<hint_about> hint_of(const membership::event& what) noexcept {
   using replication::peer_hint;
   if (const auto* joined = std::get_if<membership::joined>(&what)) return {{joined->member.id, peer_hint::present}};
   if (const auto* back = std::get_if<membership::recovered>(&what)) return {{back->member.id, peer_hint::present}};

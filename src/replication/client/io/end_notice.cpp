@@ -1,0 +1,30 @@
+#include "replication/client/io/end_notice.hpp"
+
+#include <utility>
+
+namespace artillery::replication {
+
+void end_notice::add(const std::shared_ptr<listener>& one) {
+  std::unique_lock guard{mutex_};
+  if (is_given_) {
+    guard.unlock();
+    return one->on_chain_ended();
+  }
+  if (listeners_.size() >= prunes_at_) {
+    std::erase_if(listeners_, [](const std::weak_ptr<listener>& each) { return each.expired(); });
+    prunes_at_ = 2 * listeners_.size();
+  }
+  listeners_.emplace_back(one);
+}
+
+void end_notice::give() {
+  std::unique_lock guard{mutex_};
+  is_given_ = true;
+  const auto all = std::exchange(listeners_, {});
+  guard.unlock();
+  for (const std::weak_ptr<listener>& each : all) {
+    if (const auto alive = each.lock()) alive->on_chain_ended();
+  }
+}
+
+}  // namespace artillery::replication

@@ -1,0 +1,15 @@
+# A program that uses several modules without a node. It finds and links only those.
+cmake_minimum_required(VERSION 4.4)
+project(artillery_combined LANGUAGES CXX)
+
+string(REPLACE "+" ";" modules "${MODULES}")
+find_package(artillery REQUIRED COMPONENTS ${modules})
+if(TARGET artillery::node)
+  message(FATAL_ERROR "the components ${MODULES} load node")
+endif()
+add_executable(consumer main.cpp)
+foreach(module IN LISTS modules)
+  string(TOUPPER "HAS_${module}" definition)
+  target_compile_definitions(consumer PRIVATE ${definition})
+  target_link_libraries(consumer PRIVATE artillery::${module})
+endforeach()
