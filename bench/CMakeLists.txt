@@ -12,6 +12,8 @@ foreach(name_and_rooms IN ITEMS
   artillery_bench(${name} SOURCES ${name}.cpp LINKS ${words})
 endforeach()
 
+artillery_bench(call_cost SOURCES call_cost/calls.cpp LINKS membership replication)
+
 artillery_bench(growth SOURCES growth.cpp growth/operations.cpp growth/trial.cpp LINKS node replication base)
 target_include_directories(bench_growth PRIVATE .)
 if(TARGET artillery_rocksdb_store)

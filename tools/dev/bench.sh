@@ -38,6 +38,7 @@ need_for_bench() {
   [[ ! -e "bench/$1.py" ]] || need "$packages_clusters"
   if fills_rocksdb "$@"; then need "$packages_test"; fi
   [[ "$1" != messages ]] || need "$packages_zeromq $packages_namespaces"
+  [[ "$1" != call_cost ]] || need valgrind
   [[ "$1" != overload ]] || need_storage_peers || fail "etcd is missing; see above"
   if [[ "$1" == ycsb || "$1" == catch_up ]]; then
     need_storage_peers || fail "Redis and etcd are missing; see above"
