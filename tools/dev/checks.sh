@@ -15,7 +15,7 @@ check_parts=(
   "asan           the fast tier with clang++ and the address and undefined behaviour sanitizers"
   "tsan           the tests with threads under the thread sanitizer"
   "newer-headers  the files that depend most on a library, with conda-forge's newest version of it"
-  "newest-asio    the tests of embedding, with whole nodes and conda-forge's newest Asio"
+  "newest-asio    the tests of embedding, with conda-forge's newest Asio and the address sanitizer"
   "release        the fast and the system tier, optimized"
   "long           the long tier: explorer, histories, tools of the simulator, the live page; also with sanitizers"
   "upgrades       rolling upgrades from each release"
@@ -198,10 +198,11 @@ check_newest_asio() {
   skip_without_conda
   conda_install "$root/$logs/newest-asio" asio
   local tree="$logs/newest-asio/tree"
-  ./dev build quick artillery_base
-  cmake --preset quick -B "$tree" -DAsio_INCLUDE_DIR="$root/$logs/newest-asio/include"
-  cmake --build "$tree" --target contract_tests embedding_tests
-  ctest --test-dir "$tree" --tests-regex '^(contract|embedding)_tests' --no-tests=error --output-on-failure
+  need_for_preset asan-short
+  cmake --preset asan-short -B "$tree" -DAsio_INCLUDE_DIR="$root/$logs/newest-asio/include"
+  cmake --build "$tree" -j "$job_count" --target contract_tests embedding_tests
+  ctest --test-dir "$tree" --tests-regex '^(contract|embedding)_tests' --no-tests=error --output-on-failure \
+    -j "$job_count"
 }
 
 check_bare_debian() {

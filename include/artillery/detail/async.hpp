@@ -79,6 +79,9 @@ struct work_executor<asio::strand<Inner>> {
 template <class Executor>
 inline constexpr bool takes_posts =
     std::is_convertible_v<Executor, asio::any_io_executor> && !std::is_same_v<Executor, asio::system_executor>;
+/// That of a future. Only with newer versions of Asio does it convert to `any_io_executor`.
+template <template <class, class> class Executor, class Result>
+inline constexpr bool takes_posts<Executor<Result, asio::execution::blocking_t::possibly_t>> = false;
 
 /// The handler of a plain `use_future` runs no code of the user, so it needs no executor at all. Its future becomes
 /// ready even if the object's executor has stopped.
@@ -133,8 +136,8 @@ template <class Executor, class Allocator, class... Values>
 class posting_handler : public held_handler<Values...>, public task_body, public pending_call {
 public:
   void post(std::tuple<Values...>&& values) override {
+    if (!delist()) return as_held().drop();
     task self{this};
-    if (!delist()) return;
     values_.emplace(std::move(values));
     // Another thread may destroy this object as soon as it is posted.
     const auto work = std::move(work_);
@@ -154,7 +157,7 @@ public:
     }
   }
   void call_now(std::tuple<Values...>&& values) final {
-    if (!delist()) return static_cast<task_body*>(this)->drop();
+    if (!delist()) return as_held().drop();
     values_.emplace(std::move(values));
     this->run();
   }
@@ -179,6 +182,9 @@ protected:
   }
 
 private:
+  /// A drop through `task_body`, which is not the first base, gets a false -Wfree-nonheap-object from g++.
+  [[nodiscard]] held_handler<Values...>& as_held() noexcept { return *this; }
+
   handler_work<Executor, Allocator> work_;
   // Set if the handler runs on another executor than the object. The operation continues on the object's executor, so
   // that executor must keep running, too.

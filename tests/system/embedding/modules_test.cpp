@@ -1,4 +1,5 @@
 // The modules without a node: waits that take nothing, successors, and objects that end while they are connected.
+#include <asio/bind_cancellation_slot.hpp>
 #include <asio/experimental/awaitable_operators.hpp>
 #include <optional>
 #include <variant>
@@ -91,6 +92,28 @@ TEST_CASE("a session ends with its node, and does not keep the context running",
   context.run_for(patience);
   CHECK(context.stopped());
   CHECK_FALSE(session.is_open());
+}
+
+TEST_CASE("a survey of shards ends when it is cancelled, or its node is destroyed", "[embedding]") {
+  asio::io_context context;
+  const support::scratch_directory folder;
+  node_config settings = contract_test::lone_node(1);
+  settings.directory = folder.file("node");
+  settings.chains = chains::layout({.count = 2});
+  std::optional<node> host{std::in_place, context.get_executor(), settings};
+  host->async_run(asio::detached);
+  contract_test::result_of<replication::write_result>(
+      context, [&](auto done) { host->async_put("key", "", call_options{patience}, done); });
+
+  std::optional<std::error_code> ended;
+  asio::cancellation_signal signal;
+  chains::async_survey(*host, asio::bind_cancellation_slot(
+                                  signal.slot(), [&](std::error_code error, const chains::status&) { ended = error; }));
+  context.restart();
+  context.poll_one();
+  GENERATE(false, true) ? signal.emit(asio::cancellation_type::terminal) : host.reset();
+  REQUIRE(net::runs_until(context, [&] { return ended.has_value(); }, patience));
+  CHECK(ended == asio::error::operation_aborted);
 }
 
 TEST_CASE("forwarded hints end when their replica is destroyed, and follow a cluster that is moved", "[embedding]") {

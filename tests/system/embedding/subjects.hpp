@@ -174,20 +174,6 @@ struct node_read : running_node {
   }
 };
 
-struct shards_drain {
-  explicit shards_drain(asio::io_context& context) : host{context.get_executor(), settings()} {
-    host.async_run(asio::detached);
-    REQUIRE(net::runs_until(context, [this] { return host.try_next_event().has_value(); }, 60s));
-  }
-  static node_config settings() {
-    node_config made = lone_node(3);
-    made.chains = chains::layout({.count = 2});
-    return made;
-  }
-  auto call(auto&& token) { return chains::async_drain(host, host.id(), std::forward<decltype(token)>(token)); }
-  node host;
-};
-
 struct watched_change : running_node {
   explicit watched_change(asio::io_context& context)
       : running_node{context},
@@ -218,9 +204,8 @@ struct admin_run : running_node {
   admin::server server{host, {.socket = folder.file("admin.sock")}};
 };
 
-using subjects =
-    std::tuple<asio_timer, beacon_run, cluster_run, replica_run, client_run, authority_run, shards_client_run, node_run,
-               cluster_event, cluster_wait, topic_event, map_change, forwarded_seeds, node_read, shards_drain,
-               watched_change, session_end, log_entry, admin_run>;
+using subjects = std::tuple<asio_timer, beacon_run, cluster_run, replica_run, client_run, authority_run,
+                            shards_client_run, node_run, cluster_event, cluster_wait, topic_event, map_change,
+                            forwarded_seeds, node_read, watched_change, session_end, log_entry, admin_run>;
 
 }  // namespace contract_test
