@@ -21,8 +21,8 @@ def arguments() -> argparse.Namespace:
 
 
 def instructions(program: Path, what: str, calls: int) -> int:
-    ended = run("valgrind", "--tool=cachegrind", "--cache-sim=no", "--cachegrind-out-file=/dev/null", str(program), what,
-                str(calls), timeout=None)
+    ended = run("valgrind", "--tool=cachegrind", "--cache-sim=no", "--cachegrind-out-file=/dev/null", str(program),
+                what, str(calls), timeout=None)
     found = re.search(r"I\s+refs:\s+([\d,]+)", ended.stderr)
     if not found:
         raise RuntimeError(f"valgrind printed no count: {ended.stderr}")

@@ -13,12 +13,9 @@ namespace {
 
 std::error_code error_of_send(node& from, const node& to, const std::string& topic, const std::string& payload,
                               duration timeout = patience) {
-  try {
-    awaited(from.async_send(to.id(), topic, payload, {.timeout = timeout}, use_future));
-    return {};
-  } catch (const std::system_error& error) {
-    return error.code();
-  }
+  // No exception: the thread sanitizer does not see how libstdc++ counts the references to one.
+  const auto as_result = [](std::error_code error) { return error; };
+  return awaited(from.async_send(to.id(), topic, payload, {.timeout = timeout}, use_future(as_result)));
 }
 
 /// Skips other events, but fails if one was dropped.

@@ -12,8 +12,6 @@ namespace logs = replication::machines;
 namespace {
 
 struct listed_effects final : logs::log_effects {
-  virtual ~listed_effects() = default;
-
   void append(logs::ticket /*which*/, logs::log_append what, std::optional<time_point> /*deadline*/) override {
     add("append", what.packed.size());
     add("stored", what.stored);
