@@ -271,8 +271,10 @@ std::optional<log_step> log_core::begin(flush_part& part, const log_context& giv
   return log_step{given, setup_, chain_, last_ticket_, part.wakes_at};
 }
 
-/// Whether new entries cannot affect the upkeep: nothing is being compared, repaired or backed up.
+/// Whether new entries cannot affect the upkeep: nothing is being compared, repaired or backed up, and no pause lies
+/// ahead.
 bool log_core::is_steady() const {
+  if (applied() < std::max(setup_.config.pause_at, log_.stored().suspects.range.last)) return false;
   const std::uint64_t last = log_.end().index;
   return works() && state() == machine_state::complete && acute_problem().empty() && !holds_files_ && applied() > 0 &&
          own_index() == last && last + 1 >= std::max(follower_.bounds().first, follower_.bounds().kept_from) &&

@@ -206,6 +206,7 @@ def every_feature_works(cluster, artillery):
     check(not do.succeeds("chain restart --yes"), "a chain that serves is not restarted")
     do.run("resize 2 --timeout 30s")
     check(not do.succeeds("recover --yes"), "a chain that serves needs no recovery")
+    check(not do.succeeds("log show 1"), "an agent has no replicated log")
     do.run("chain wait --timeout 30s", spare)
     do.run("put k z", spare)
     do.run("restore backup --dir restored", False)

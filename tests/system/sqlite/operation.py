@@ -67,7 +67,7 @@ def restart(node):
 
 def show_entries(node):
     """An applied entry can be shown, but not skipped."""
-    node.repeat("INSERT INTO ballast VALUES ('shown')")
+    node.repeat("DELETE FROM ballast WHERE text = 'shown'")
     index = str(status(node)["log"]["applied"])
     entry = json.loads(at(node, "log", "show", index, "-o", "json"))
     check(entry["data"] == at(node, "log", "show", index, "--raw") and not entry["skipped"], f"it shows {entry}")
