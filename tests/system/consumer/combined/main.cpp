@@ -64,7 +64,8 @@ int main() {
 #endif
 
 #if defined(HAS_MEMBERSHIP) && defined(HAS_REPLICATION)
-  async_forward_hints(second, replica, asio::detached);
+  bool has_forwarding_ended = false;
+  async_forward_hints(second, replica, [&](std::error_code) { has_forwarding_ended = true; });
 #endif
 #if defined(HAS_DISCOVERY) && defined(HAS_MEMBERSHIP)
   async_forward_seeds(looking, second, asio::detached);
@@ -80,7 +81,8 @@ int main() {
   if (!holds_soon([&] { return second.members().size() == 2; })) return 4;
 #endif
 #if defined(HAS_MEMBERSHIP) && defined(HAS_REPLICATION)
-  if (!holds_soon([&] { return replica.counters().hints > 0; })) return 5;
+  context.poll();
+  if (has_forwarding_ended || second.try_next_event()) return 5;  // it must have taken the event of that member
 #endif
   return 0;
 }
