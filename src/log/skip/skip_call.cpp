@@ -10,7 +10,7 @@ namespace artillery::replication::machines {
 
 namespace {
 
-/// Followers are in no list. But each one reports to all replicas once per second.
+/// A follower takes no calls. But each one reports to all replicas once per second.
 constexpr duration skip_listening_time = std::chrono::seconds{2};
 /// A release is always safe: a call that is still open holds its entry again.
 constexpr duration hold_time_max = std::chrono::seconds{30};
