@@ -51,9 +51,11 @@ struct transaction_state {
   const table_names* tables_with_highest_rowid = nullptr;
   std::int64_t steps = 0, memory = 0, row_bytes = 0;
   const char* refusal = nullptr;
-  int local_error = SQLITE_OK;  // of this node's disk or memory
-  std::bitset<64> actions{};    // that the authorizer has seen in this statement
-  bool updates_schema = false;  // whether the last action is an UPDATE of sqlite_master
+  int local_error = SQLITE_OK;               // of this node's disk or memory
+  std::bitset<64> actions{};                 // that the authorizer has seen in this statement
+  bool updates_schema = false;               // whether the last action is an UPDATE of sqlite_master
+  int marker_page = 0;                       // the root of _log
+  std::set<std::string> checked_programs{};  // of this statement
 };
 inline thread_local transaction_state running;
 
@@ -147,10 +149,11 @@ inline int authorize_query(void*, int action, const char* first, const char* sec
   // FTS5 asks whether another connection has written. Within a transaction, it needs no answer.
   if (action == SQLITE_PRAGMA && is_among(first, {"data_version"})) return SQLITE_IGNORE;
   if (action == SQLITE_ANALYZE && is_among(first, {"_log"})) return SQLITE_IGNORE;
-  for (const char* name : {"dbstat", "sqlite_dbpage", "sqlite_stmt", "sqlite_offset", "fts3_tokenizer"})
-    if (is_among(name, {first, second})) return SQLITE_DENY;
+  if (action == SQLITE_FUNCTION && is_among(second, {"sqlite_offset", "fts3_tokenizer"})) return SQLITE_DENY;
   return authorize_old(nullptr, action, first, second, database, nullptr);
 }
+
+constexpr const char* reads_pages = "only a query may read rootpage or sql of sqlite_master";
 
 /// Also denies SQL that would store different data at each node.
 inline int authorize_entry(void*, int action, const char* first, const char* second, const char* database,
@@ -158,8 +161,7 @@ inline int authorize_entry(void*, int action, const char* first, const char* sec
   // Page numbers and the definition of _log differ between nodes. Only SQLite may read them, to change the schema.
   const bool is_schema = is_among(first, {"sqlite_master"});
   if (action == SQLITE_READ && is_schema && is_among(second, {"rootpage", "sql"}))
-    running.require(running.updates_schema || running.actions[SQLITE_ALTER_TABLE],
-                    "only a query may read rootpage or sql of sqlite_master");
+    running.require(running.updates_schema || running.actions[SQLITE_ALTER_TABLE], reads_pages);
   running.updates_schema = action == SQLITE_UPDATE && is_schema;
   running.actions[static_cast<std::size_t>(action)] = true;
   // ADD COLUMN tests a new constraint with this pragma.
@@ -170,6 +172,34 @@ inline int authorize_entry(void*, int action, const char* first, const char* sec
     running.require(!running.tables_with_highest_rowid->contains(action == SQLITE_INSERT ? first : second),
                     "the table has rowid 9223372036854775807: change or delete that row first");
   return running.refusal ? SQLITE_DENY : authorize_query(nullptr, action, first, second, database, nullptr);
+}
+
+/// The authorizer does not see the columns that USING and NATURAL compare. So this finds those reads in the program of
+/// each statement that starts, also within a full-text index.
+inline int check_program(unsigned, void* db, void* started, void*) {
+  const std::string explain = std::string{"EXPLAIN "} + sqlite3_sql(static_cast<sqlite3_stmt*>(started));
+  if (!running.actions[SQLITE_SELECT] || !running.checked_programs.insert(explain).second) return 0;
+  sqlite3_stmt* step = nullptr;
+  sqlite3_prepare_v2(static_cast<sqlite3*>(db), explain.c_str(), -1, &step, nullptr);
+  std::map<int, int> page_of_cursor;
+  bool changes_schema = false, reads_schema = false;
+  for (bool has_step = true; has_step;) {
+    has_step = sqlite3_step(step) == SQLITE_ROW;
+    const auto number = [&](int column) { return sqlite3_column_int(step, column); };
+    if (!has_step || number(0) == 0) {  // each trigger is a program of its own
+      running.require(changes_schema || !reads_schema, reads_pages);
+      changes_schema = reads_schema = false;
+      page_of_cursor.clear();
+      continue;
+    }
+    const auto* const opcode = reinterpret_cast<const char*>(sqlite3_column_text(step, 1));
+    if (is_among(opcode, {"OpenWrite"}) && number(3) == 1) changes_schema = true;
+    if (is_among(opcode, {"OpenRead"})) page_of_cursor[number(2)] = number(3);
+    const int page = is_among(opcode, {"Column"}) ? page_of_cursor[number(2)] : 0;
+    running.require(page != running.marker_page, "_log is reserved");
+    if (page == 1 && number(3) >= 3) reads_schema = true;
+  }
+  return sqlite3_finalize(step);
 }
 
 inline void check_row(void*, sqlite3* db, int action, const char*, const char*, sqlite3_int64, sqlite3_int64 rowid) {
@@ -203,6 +233,7 @@ public:
     for (const char* rest = sql.c_str(); *rest != '\0';) {
       sqlite3_stmt* statement = nullptr;
       running.actions.reset();
+      running.checked_programs.clear();
       sqlite3_set_authorizer(db_, rules, nullptr);
       check(sqlite3_prepare_v2(db_, rest, -1, &statement, &rest));
       if (statement == nullptr) continue;  // only a comment
@@ -273,6 +304,10 @@ public:
   std::string run_limited(const std::string& entry, authorizer rules, const table_names* with_highest_rowid = {}) {
     for (const int option : {SQLITE_DBCONFIG_ENABLE_FKEY, SQLITE_DBCONFIG_DEFENSIVE})
       check(sqlite3_db_config(db_, option, 1, nullptr));
+    for (const char* name : {"dbstat", "sqlite_dbpage", "sqlite_stmt", "bytecode", "tables_used"})
+      check(sqlite3_create_module(db_, name, nullptr, nullptr));  // removes it
+    const int marker_page = std::stoi("0" + run("SELECT rootpage FROM sqlite_master WHERE name = '_log'"));
+    if (rules == authorize_entry) sqlite3_trace_v2(db_, SQLITE_TRACE_STMT, check_program, db_);
     sqlite3_limit(db_, SQLITE_LIMIT_LENGTH, max_value_bytes);
     sqlite3_preupdate_hook(db_, check_row, nullptr);
     const auto must_stop = [](void*) -> int {
@@ -281,7 +316,7 @@ public:
     };
     sqlite3_progress_handler(db_, 100, must_stop, nullptr);
     sqlite3_commit_hook(db_, must_stop, nullptr);  // FTS5 writes during COMMIT
-    running = {.is_limited = true, .tables_with_highest_rowid = with_highest_rowid};
+    running = {.is_limited = true, .tables_with_highest_rowid = with_highest_rowid, .marker_page = marker_page};
     std::from_chars(entry.data() + time_prefix.size(), entry.data() + entry.size(), running.time);
     return run(entry, rules);
   }

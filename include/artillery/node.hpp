@@ -66,7 +66,8 @@ using recover_signature = void(std::error_code, recovery_report);
 /// run on their associated executors. The default is the node's executor.
 /// Cancellation: every operation supports per-operation cancellation. Its comment describes the effect. A call that
 /// takes an item or acquires something consumes nothing if it is cancelled on its handler's executor, as by `||` with
-/// two operands. **With more than two, Asio discards results**: use `async_wait_event`, which takes nothing.
+/// two operands. With several threads, that executor must be a strand. **With more than two operands, Asio discards
+/// results**: use `async_wait_event`, which takes nothing.
 /// docs/embedding/asio.md has all rules for executors, threads, cancellation and shutdown.
 ///
 /// The destructor cancels all operations (`asio::error::operation_aborted`) and closes all sockets. The destructor may
@@ -96,7 +97,7 @@ public:
   /// @}
   /// Cancels all operations and closes all sockets, without leaving the cluster. A write that was sent fails with
   /// `errc::outcome_unknown`. Another node can then start with the same ports and directory, even if the executor never
-  /// runs again. The destructor may wait for the disk, but never for the executor.
+  /// runs again. The destructor may wait for the disk, and for work of the node that another thread is running.
   ~node();
 
   /// Returns the executor on which completion handlers run, unless they have one of their own.

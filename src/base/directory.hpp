@@ -1,6 +1,5 @@
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -18,15 +17,9 @@ struct file_facts {
 
   kind what = kind::missing;
   std::uint64_t size = 0;
-  bool is_linked = false;          ///< it has another hard link
-  std::uint64_t stamp = 0;         ///< changes when the file is written
-  std::uint64_t hole_bytes = 0;    ///< an estimate: a file system may also compress
-  std::uint64_t shared_bytes = 0;  ///< in reflinks to other files
-
-  /// Returns the bytes of the file that deleting it would not free.
-  [[nodiscard]] std::uint64_t bytes_without_space() const noexcept {
-    return is_linked ? size : std::min(size, hole_bytes + shared_bytes);
-  }
+  bool is_linked = false;        ///< it has another hard link
+  std::uint64_t stamp = 0;       ///< changes when the file is written
+  std::uint64_t hole_bytes = 0;  ///< an estimate: a file system may also compress
 };
 
 /// The files of a directory, real (`net/file/`) or simulated. The calls block until the disk has finished. A change
@@ -66,6 +59,9 @@ public:
   [[nodiscard]] virtual std::error_code remove_durably(const std::string& name) = 0;
   /// Does not follow a symbolic link. Accepts a missing file.
   [[nodiscard]] virtual std::error_code examine(const std::string& name, file_facts& into) = 0;
+  /// Returns the bytes that a file shares with others through reflinks, or 0 if the system cannot tell. It takes
+  /// milliseconds for a fragmented file.
+  [[nodiscard]] virtual std::uint64_t shared_bytes(const std::string& /*name*/) { return 0; }
   /// Lists the names in a subfolder, without its path.
   [[nodiscard]] virtual std::error_code list_folder(const std::string& name, std::vector<std::string>& into) = 0;
   /// Accepts an existing name.

@@ -101,6 +101,7 @@ struct stored_state {
   std::uint64_t identified_from = 0;             ///< see `disk::set_identified`
   std::optional<log_skips> skips = log_skips{};  ///< see `disk::set_skips`; nothing if the record is damaged
   suspect_entries suspects{};                    ///< as `disk::open` has found them
+  bool has_fatal_snapshots = false;              ///< likewise: see `snapshot_trace`
   bool is_streamed = false;                      ///< `snapshot` needs the open database
 
   /// Whether the files show that this node has been part of a log.

@@ -783,7 +783,19 @@ log_status log_core::status() const {
   now.is_follower = setup_.is_follower;
   now.lacks_donor = lacks_donor();
   now.load_obstacle = load_obstacle_;
+  if (now.state == machine_state::catching_up) now.activity = activity();
   return now;
+}
+
+/// Each of these steps reads the whole state, and applies no entry meanwhile.
+const char* log_core::activity() const noexcept {
+  const snapshot_download& download = repair_.download();
+  if (log_.stored().must_load) return "loads a snapshot";
+  if (download.is_active())
+    return download.bytes_left() != 0 ? "receives a snapshot" : "waits for another node to write a snapshot";
+  if (!applier_.works() || follower_.checked_in() == 0) return "";
+  if (!applier_.has_tried_digest()) return "computes the digest of its state";
+  return new_beginning() ? "waits for another node to compute a digest, which must confirm its state" : "";
 }
 
 }  // namespace artillery::replication::machines

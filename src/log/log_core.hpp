@@ -198,6 +198,7 @@ private:
   void watch_blockage(const log_step& step);
   void catch_up(const machine_report& own, const log_step& step);
   [[nodiscard]] std::optional<position> new_beginning() const noexcept;
+  [[nodiscard]] const char* activity() const noexcept;
   void serve_calls(const machine_report& own, const log_step& step);
   [[nodiscard]] bool awaits_adopter() const;
   void send_entries(const machine_report& own, const log_step& step);

@@ -80,6 +80,8 @@ enum class log_mutation : std::uint8_t {
   applied_skip_serves,      ///< L14: a node that has applied a skipped entry continues
   donor_ignores_skips,      ///< L14: a node that does not know of a skip gets a snapshot from after it
   hold_never_ends,          ///< L14: only the node that has begun a hold releases it
+  forgets_fatal_snapshot,   ///< L6: a node keeps writing snapshots that end its process
+  keeps_donor_address,      ///< L6: a receiver calls its restarted donor at the former address
   forgets_fatal_entry,      ///< L10: a start does not read where the last process has ended
   stream_outlasts_start,    ///< L6: a node that restarts offers its streamed snapshot
   setting_adopts_any,       ///< L12: `log_config::adopt` also takes an empty database, or one with a marker

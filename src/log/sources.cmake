@@ -7,8 +7,8 @@ set(log_sources
   backup/backup_source.cpp backup/log_backup.cpp
   digest/digest_check.cpp digest/digest_schedule.cpp digest/witnesses.cpp
   files/disk_worker.cpp files/file_format.cpp files/file_tree.cpp files/files.cpp files/trace_file.cpp
-  io/chain_requests.cpp io/disk_adapter.cpp io/file_copy.cpp io/linked_directory.cpp io/log_driver.cpp
-  io/log_inbox.cpp io/log_port.cpp io/log_threads.cpp io/open_database.cpp io/owned_directory.cpp
+  io/chain_requests.cpp io/database_load.cpp io/disk_adapter.cpp io/file_copy.cpp io/linked_directory.cpp
+  io/log_driver.cpp io/log_inbox.cpp io/log_port.cpp io/log_threads.cpp io/open_database.cpp io/owned_directory.cpp
   io/replicated_log.cpp io/stored_files.cpp io/stream_table.cpp io/user_files.cpp
   io/check/check_state_machine.cpp io/check/checked_machine.cpp io/check/sample_snapshot.cpp
   journal/compaction.cpp journal/journal.cpp journal/journal_repair.cpp journal/journal_segment.cpp

@@ -148,7 +148,8 @@ struct outlet<Item, Source>::state : std::enable_shared_from_this<state> {
     const bool is_cancelled = !readers.contains(number);
     auto result = is_cancelled ? failure(asio::error::operation_aborted) : take();
     if (!result) {
-      readers[number] = std::move(done);  // another call was faster
+      done.wait_again();  // another call was faster
+      readers[number] = std::move(done);
       return;
     }
     readers.erase(number);

@@ -96,6 +96,7 @@ public:
   void add(pending_call& call) {
     const std::lock_guard guard{mutex_};
     if (has_shut_down_) return;  // a destructor has made this call, so its object is about to end it
+    call.links.previous = nullptr;
     call.links.next = std::exchange(first_, &call);
     if (call.links.next != nullptr) call.links.next->links.previous = &call;
     call.links.list.store(this, std::memory_order_release);
@@ -117,11 +118,11 @@ private:
     if (call.links.next != nullptr) call.links.next->links.previous = call.links.previous;
     call.links.list.store(nullptr, std::memory_order_release);
   }
-  /// A handler is destroyed outside the lock, since its objects then end their other calls.
+  /// A handler is destroyed outside the lock, since its objects then end their other calls, or make new ones.
   void shutdown() override {
     mutex_.lock();
-    has_shut_down_ = true;
     for (; first_ != nullptr; mutex_.lock()) first_->abandon();
+    has_shut_down_ = true;
     mutex_.unlock();
   }
 
@@ -137,7 +138,12 @@ void pending_call::enlist(const asio::any_io_executor& of_object) {
 }
 
 void pending_call::leave_list() noexcept {
-  if (pending_calls* const list = links.list.load(std::memory_order_acquire)) list->remove(*this);
+  links.former = links.list.load(std::memory_order_acquire);
+  if (links.former != nullptr) links.former->remove(*this);
+}
+
+void pending_call::enlist_again() {
+  if (links.former != nullptr) std::exchange(links.former, nullptr)->add(*this);
 }
 
 void pending_call::finish_abandoning() noexcept {

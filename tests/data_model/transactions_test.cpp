@@ -129,7 +129,8 @@ TEST_CASE("additions that are in flight while the head fails count exactly once"
   constexpr std::int64_t count = 300;
   std::vector<pending<transaction_result>> calls(count);
   for (const auto& each : calls) chain.tail().async_transact(transaction{}.add("n", 1), call_options{25s}, each);
-  REQUIRE(chain.all.until([&] { return chain.at(1).try_read("n").what == local_read::outcome::inconclusive; }));
+  const auto is_in_flight = [&] { return chain.at(1).try_read("n").what == local_read::outcome::inconclusive; };
+  REQUIRE(chain.all.until_moment(is_in_flight));
   chain.kill(0);
   std::vector<std::int64_t> sums;
   for (const auto& each : calls) {

@@ -393,6 +393,14 @@ TEST_CASE("a replica is advised as the voter in place of a spare node that has l
   CHECK_THAT(health.find(vote_lost)->remedy, Catch::StartsWith("Let d ("));
 }
 
+TEST_CASE("a replicated log that catches up says what it waits for", "[health]") {
+  known_node node;
+  node.facts.log = {.committed = 9, .activity = "loads a snapshot"};
+  const health_report health = node.health();
+  REQUIRE(health.find(log_catching_up) != nullptr);
+  CHECK_THAT(health.find(log_catching_up)->cause, Catch::EndsWith("0 of 9 known entries, and loads a snapshot"));
+}
+
 TEST_CASE("a replicated log reports no progress before its chain exists", "[health]") {
   known_node node;
   node.own = {};

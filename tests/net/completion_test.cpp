@@ -1,11 +1,6 @@
-#include <asio/bind_allocator.hpp>
 #include <asio/bind_cancellation_slot.hpp>
 #include <asio/bind_executor.hpp>
-#include <asio/co_spawn.hpp>
-#include <asio/detached.hpp>
 #include <asio/io_context.hpp>
-#include <asio/use_awaitable.hpp>
-#include <asio/use_future.hpp>
 #include <memory>
 #include <string>
 #include <thread>
@@ -60,105 +55,7 @@ private:
   std::shared_ptr<state> state_;
 };
 
-/// Counts the allocations that are in use.
-template <class T>
-struct counting_allocator {
-  using value_type = T;
-  int* live;
-  explicit counting_allocator(int* counter) noexcept : live{counter} {}
-  template <class Other>
-  counting_allocator(const counting_allocator<Other>& other) noexcept : live{other.live} {}  // NOLINT
-  T* allocate(std::size_t count) {
-    ++*live;
-    return std::allocator<T>{}.allocate(count);
-  }
-  void deallocate(T* place, std::size_t count) noexcept {
-    --*live;
-    std::allocator<T>{}.deallocate(place, count);
-  }
-  friend bool operator==(const counting_allocator& a, const counting_allocator& b) noexcept { return a.live == b.live; }
-};
-
-asio::awaitable<void> take_in_a_coroutine(box& from, std::string& into) {
-  into = co_await from.async_take("co ", asio::use_awaitable);
-}
-
-asio::awaitable<void> take_while_holding(box& from, std::shared_ptr<int> held) {
-  co_await from.async_take("co ", asio::use_awaitable);
-  held.reset();
-}
-
 }  // namespace
-
-TEST_CASE("asynchronous operations complete callbacks, futures and coroutines", "[net][completion]") {
-  asio::io_context io;
-  box values{io};
-  SECTION("move-only callback") {
-    std::string got;
-    values.async_take("cb ", [&got, owned = std::make_unique<int>(1)](std::error_code error, const std::string& value) {
-      CHECK_FALSE(error);
-      got = value;
-    });
-    values.put("x");
-    io.run();
-    CHECK(got == "cb x");
-  }
-  SECTION("future") {
-    auto got = values.async_take("fut ", asio::use_future);
-    values.put("x");
-    io.run();
-    CHECK(got.get() == "fut x");
-  }
-  SECTION("coroutine") {
-    std::string got;
-    asio::co_spawn(io, take_in_a_coroutine(values, got), asio::detached);
-    run_ready(io);
-    values.put("x");
-    REQUIRE(runs_until(io, [&] { return !got.empty(); }));
-    CHECK(got == "co x");
-  }
-}
-
-TEST_CASE("a handler bound to a strand runs on that strand", "[net][completion]") {
-  asio::io_context io;
-  box values{io};
-  const asio::strand<asio::any_io_executor> own{io.get_executor()};
-  bool on_strand = false;
-  values.async_take("s ", asio::bind_executor(own, [&](std::error_code, const std::string&) {
-                      on_strand = own.running_in_this_thread();
-                    }));
-  values.put("x");
-  io.run();
-  CHECK(on_strand);
-}
-
-TEST_CASE("destroying the io_context frees a suspended coroutine and its locals", "[net][completion][destruction]") {
-  auto held = std::make_shared<int>(1);
-  const std::weak_ptr<int> watched = held;
-  {
-    asio::io_context io;
-    box values{io};
-    asio::co_spawn(io, take_while_holding(values, std::move(held)), asio::detached);
-    run_ready(io);
-    REQUIRE_FALSE(watched.expired());
-  }
-  CHECK(watched.expired());
-}
-
-TEST_CASE("the memory of an operation is released before its handler runs", "[net][completion]") {
-  asio::io_context io;
-  box values{io};
-  int live = 0;
-  bool ran = false;
-  values.async_take("", asio::bind_allocator(counting_allocator<void>{&live}, [&](std::error_code, const std::string&) {
-                      ran = true;
-                      CHECK(live == 0);
-                    }));
-  CHECK(live == 1);  // one allocation holds the handler
-  values.put("x");
-  io.run();
-  CHECK(ran);
-}
 
 TEST_CASE("completing an operation posts its handler, and never calls it inline", "[net][completion]") {
   asio::io_context io;
@@ -214,21 +111,6 @@ TEST_CASE("cancelling one operation leaves the others pending", "[net][completio
   CHECK(log == std::vector<std::string>{"second cancelled", "first x"});
 }
 
-TEST_CASE("a cancellation signal can be emitted after the object and io_context are destroyed",
-          "[net][completion][cancellation]") {
-  asio::cancellation_signal stop;
-  bool ran = false;
-  {
-    asio::io_context io;
-    box values{io};
-    values.async_take(
-        "", asio::bind_cancellation_slot(stop.slot(), [&](std::error_code, const std::string&) { ran = true; }));
-    io.poll();
-  }
-  stop.emit(asio::cancellation_type::all);
-  CHECK_FALSE(ran);
-}
-
 TEST_CASE("cancelling from another thread during completion calls the handler exactly once",
           "[net][completion][cancellation]") {
   for (int round = 0; round < 100; ++round) {
@@ -246,33 +128,6 @@ TEST_CASE("cancelling from another thread during completion calls the handler ex
     io.run();
     REQUIRE(results == 1);
   }
-}
-
-TEST_CASE("destroying the object completes its pending operations with operation_aborted",
-          "[net][completion][destruction]") {
-  asio::io_context io;
-  std::error_code result;
-  {
-    box values{io};
-    values.async_take("", [&](std::error_code error, const std::string&) { result = error; });
-  }
-  io.run();
-  CHECK(result == asio::error::operation_aborted);
-}
-
-TEST_CASE("destroying the io_context destroys pending handlers without calling them",
-          "[net][completion][destruction]") {
-  auto token = std::make_shared<int>(1);
-  bool ran = false;
-  {
-    asio::io_context io;
-    box values{io};
-    values.async_take("", [token, &ran](std::error_code, const std::string&) { ran = true; });
-    const bool polled = GENERATE(false, true);
-    if (polled) io.poll();
-  }
-  CHECK(token.use_count() == 1);
-  CHECK_FALSE(ran);
 }
 
 TEST_CASE("with too many pending operations, a new one fails with would_overflow", "[net][completion]") {

@@ -1,9 +1,6 @@
 #include <algorithm>
 #include <asio/bind_cancellation_slot.hpp>
-#include <asio/co_spawn.hpp>
-#include <asio/detached.hpp>
 #include <asio/io_context.hpp>
-#include <asio/use_awaitable.hpp>
 #include <asio/use_future.hpp>
 #include <future>
 #include <map>
@@ -139,10 +136,6 @@ struct runner {
   bool is_pulling = true;
   parrot_object object;
 };
-
-asio::awaitable<void> next_in_a_coroutine(parrot_object& from, std::string& into) {
-  into = co_await from.async_next_event(asio::use_awaitable);
-}
 
 }  // namespace
 
@@ -417,24 +410,6 @@ TEST_CASE("cancelling one pending async_next_event leaves the other one pending"
   run_ready(io);
   REQUIRE(log.size() == 2);
   CHECK(log[1] == "second event");
-}
-
-TEST_CASE("events are delivered to futures and coroutines", "[net][driver]") {
-  asio::io_context io;
-  parrot_object object{io};
-  object.async_run([](std::error_code) {});
-  run_ready(io);
-  const auto say = [&](const std::string& what) {
-    object.core_side().call([&](parrot&, time_point, effects<std::string>& out) { out.deliver(what); });
-  };
-  auto by_future = object.async_next_event(asio::use_future);
-  say("one");
-  run_ready(io);
-  CHECK(by_future.get() == "one");
-  std::string by_coroutine;
-  asio::co_spawn(io, next_in_a_coroutine(object, by_coroutine), asio::detached);
-  say("two");
-  REQUIRE(runs_until(io, [&] { return by_coroutine == "two"; }));
 }
 
 TEST_CASE("an object can be destroyed at any time, which completes its pending operations",

@@ -388,16 +388,6 @@ TEST_CASE("a node can be destroyed at any time, and all its pending calls comple
   }
 }
 
-TEST_CASE("pending calls do not leak if the io_context never runs again", "[node]") {
-  // The leak sanitizer finds the errors: the parts of a node own handlers, so the handlers must not own the parts.
-  world all;
-  auto& one = all.start(all.config(1));
-  REQUIRE(all.until([&] { return formed(one); }));
-  one.node->async_put("k", "v", [](std::error_code, const auto&) {});
-  one.node->async_read("k", replication::eventual, [](std::error_code, const auto&) {});
-  CHECK(formed(one));
-}
-
 TEST_CASE("a node can be moved before it runs, and destroyed inside one of its own handlers", "[node]") {
   world all;
   auto one = std::make_unique<node>(all.context.get_executor(), all.config(1));

@@ -93,19 +93,22 @@ public:
     return run(reached, deadline, 8);
   }
 
+  /// Likewise for a state that passes by itself, and that `until` could miss. It checks after each handler.
+  bool until_moment(const std::function<bool()>& reached) { return run(reached, 20s, 1); }
+
   /// Runs an operation to its end and returns its error and result. `start(handler)` begins the operation.
   template <class Result, class Start>
   std::pair<std::error_code, Result> result_of(Start start) {
     const auto outcome = std::make_shared<std::optional<std::pair<std::error_code, Result>>>();
     start([outcome](std::error_code error, Result result) { outcome->emplace(error, std::move(result)); });
-    REQUIRE(run([&] { return outcome->has_value(); }, 20s, 1));
+    REQUIRE(until_moment([&] { return outcome->has_value(); }));
     return **outcome;
   }
   template <class Start>
   std::error_code error_of(Start start) {
     const auto outcome = std::make_shared<std::optional<std::error_code>>();
     start([outcome](std::error_code error) { *outcome = error; });
-    REQUIRE(run([&] { return outcome->has_value(); }, 20s, 1));
+    REQUIRE(until_moment([&] { return outcome->has_value(); }));
     return **outcome;
   }
 

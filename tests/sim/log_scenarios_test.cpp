@@ -154,7 +154,7 @@ TEST_CASE("a snapshot that never ends is reported, and another node supplies one
   scene.cluster.start(scene.at(3));
   scene.await([&] {
     return (scene.status(0).problem + scene.status(1).problem + scene.status(2).problem)
-        .starts_with("write_snapshot has made no progress");
+        .starts_with("write_snapshot or save has made no progress");
   });
   for (std::size_t i = 0; i < 3; ++i) scene.at(i).ailments = {};
   scene.converge();

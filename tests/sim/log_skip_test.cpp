@@ -29,6 +29,19 @@ void set_to_recover(sim::machine& each) {
   each.log.has_digest = false;
 }
 
+/// Restarts each of the first three processes that dies. Returns how often the first one did.
+int restart_dying(log_scene& scene, duration time) {
+  int deaths = 0;
+  for (const time_point end = scene.world.now() + time; scene.world.now() < end; scene.world.run_for(100ms)) {
+    for (std::size_t node = 0; node < 3; ++node) {
+      if (!scene.log(node).workers().has_died()) continue;
+      scene.restart(node);
+      if (node == 0) ++deaths;
+    }
+  }
+  return deaths;
+}
+
 /// All state machines fail at the entry `poison`, which has others before and after it.
 struct poisoned_scene : log_scene {
   explicit poisoned_scene(const std::function<void(sim::machine&)>& prepare = set_to_database, bool dies = false)
@@ -49,18 +62,7 @@ struct poisoned_scene : log_scene {
     return answer(users.skip(at(node), poison, timeout));
   }
   [[nodiscard]] bool is_skipped() { return cluster.checks_of_log().is_skipped(poison); }
-  /// Restarts each process that dies. Returns how often the first one did.
-  int supervise(duration time) {
-    int deaths = 0;
-    for (const time_point end = world.now() + time; world.now() < end; world.run_for(100ms)) {
-      for (std::size_t node = 0; node < 3; ++node) {
-        if (!log(node).workers().has_died()) continue;
-        restart(node);
-        if (node == 0) ++deaths;
-      }
-    }
-    return deaths;
-  }
+  int supervise(duration time) { return restart_dying(*this, time); }
   /// Starts node 3 as a follower.
   void add_follower() {
     at(3).config.expect = 0;
@@ -254,6 +256,49 @@ TEST_CASE("L10: nodes pause before an entry that keeps ending their processes, s
     CHECK(scene.supervise(1s) == 0);
     scene.converge();
     return true;
+  });
+}
+
+TEST_CASE("L6: a node that needs a snapshot does not keep ending the processes of its donors", "[log][mutants]") {
+  check_needs(log_mutation::forgets_fatal_snapshot, [] {
+    log_scene scene{log_kind::on_disk, [](sim::machine& each) { each.log.config.snapshot_timeout = 10min; }};
+    scene.converge();
+    scene.write_past_trim(0);
+    for (std::size_t node = 0; node < 3; ++node) scene.at(node).ailments.dies_in_snapshot = true;
+    scene.cluster.start(scene.at(3));
+    const std::uint64_t starts = scene.cluster.count_of("starts");
+    restart_dying(scene, 60s);
+    if (scene.cluster.count_of("starts") > starts + 3 * 3) return false;
+    CHECK_THAT(scene.status(0).problem, Catch::Contains("keeps ending while its state machine writes a snapshot"));
+    scene.write(0, 1);
+    scene.at(0).ailments = {};
+    scene.restart(0);
+    scene.converge();
+    return true;
+  });
+}
+
+TEST_CASE("L6: a transfer starts again at once if a donor that streams returns at another address", "[log][mutants]") {
+  check_needs(log_mutation::keeps_donor_address, [] {
+    constexpr std::uint64_t size = 16384;
+    log_scene scene{log_kind::on_disk, [](sim::machine& each) {
+                      each.log.make_database();
+                      each.log.streams = true;
+                      each.log.snapshot_padding = size;
+                      each.log.config.snapshot_bytes_per_second = size / 4;
+                    }};
+    scene.converge();
+    scene.write_past_trim(0);
+    scene.cluster.start(scene.at(3));
+    scene.await([&] { return scene.status(3).snapshot_bytes_received > size / 2; });
+    CHECK(scene.status(3).activity == "receives a snapshot");
+    const std::size_t donor = scene.cluster.checks_of_log().transfers().last_donor();
+    scene.write(donor, 1);  // so that the next snapshot differs
+    scene.restart(donor, [&] {
+      ++scene.at(donor).address;
+      scene.world.run_for(5s);
+    });
+    return scene.world.run_until([&] { return scene.status(3).snapshots_loaded == 1; }, 15s);
   });
 }
 

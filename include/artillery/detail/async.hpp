@@ -52,6 +52,7 @@ public:
   virtual void drop() noexcept = 0;
   /// Posts a task, which may own this object, to the handler's executor. The default is for adapters without one.
   virtual void schedule(task what) { what(); }
+  virtual void wait_again() {}
   virtual void call_now(std::tuple<Values...>&& values) { post(std::move(values)); }
   [[nodiscard]] virtual bool runs_on(const asio::any_io_executor& /*executor*/) const noexcept { return false; }
   [[nodiscard]] asio::cancellation_slot slot() const noexcept { return slot_; }
@@ -148,7 +149,7 @@ public:
       object_work->post(work.relay(std::move(self)), memory_);
   }
   void schedule(task what) final {
-    if (is_abandoned()) return;
+    if (!delist()) return;  // the handler now belongs to its executor, whose context may outlive that of the object
     if constexpr (takes_posts<Executor>) {
       const auto object_work = std::move(object_work_);
       work_.post(std::move(what), memory_);
@@ -156,6 +157,7 @@ public:
       object_work_->post(work_.relay(std::move(what)), memory_);
     }
   }
+  void wait_again() final { enlist_again(); }
   void call_now(std::tuple<Values...>&& values) final {
     if (!delist()) return as_held().drop();
     values_.emplace(std::move(values));
@@ -342,6 +344,8 @@ public:
     held->schedule(
         task::of([self = std::move(*this), decide = std::move(decide)]() mutable { decide(std::move(self)); }));
   }
+  /// Call this if `decide` stores the completion instead of calling it. The object must still exist.
+  void wait_again() { held_->wait_again(); }
   /// Returns true if the handler is known to run on this executor.
   [[nodiscard]] bool runs_on(const asio::any_io_executor& executor) const noexcept {
     return held_ != nullptr && held_->runs_on(executor);

@@ -31,7 +31,10 @@ public:
       self.cancelled_ = true;
       self.cancellation_.emit(asio::cancellation_type::all);
     });
-    asio::dispatch(strand_, [self = this->shared_from_this()] { self->next(); });
+    // A strand that is created while its context ends would never destroy its queue, which owns this object.
+    dispatch_task(strand_.get_inner_executor(), task::of([self = this->shared_from_this()] {
+                    asio::dispatch(self->strand_, [self] { self->next(); });
+                  }));
   }
 
 private:

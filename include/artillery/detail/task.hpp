@@ -107,6 +107,7 @@ private:
 /// The place of a `pending_call` in the list of its context.
 struct pending_links {
   std::atomic<class pending_calls*> list{nullptr};
+  pending_calls* former = nullptr;  ///< the list that it has left
   class pending_call* previous = nullptr;
   pending_call* next = nullptr;
   bool is_abandoned = false;
@@ -135,6 +136,8 @@ protected:
     if (links.list.load(std::memory_order_acquire) != nullptr) leave_list();
     return !links.is_abandoned;
   }
+  /// Undoes a successful `delist`. The context must still exist.
+  void enlist_again();
   [[nodiscard]] bool is_abandoned() const noexcept {
     return links.list.load(std::memory_order_acquire) == nullptr && links.is_abandoned;
   }

@@ -45,7 +45,7 @@ public:
 
   /// Runs `work`, an `asio::awaitable<void>`, while the lock is held. Cancels the work when `async_wait_lost` would
   /// complete. Releases the lock when the work has ended, also by an exception. The work runs on a strand of the
-  /// handler's executor. Include `<asio/co_spawn.hpp>`, and keep this object until the call completes.
+  /// handler's executor. Include `<asio/co_spawn.hpp>`. Destroying this object counts as a loss.
   /// Completes: after the release, with the loss if there was one. If the lock was not acquired, or its session has
   /// ended, the work does not start.
   /// Signature: void(std::exception_ptr, std::optional<lock_loss>).
@@ -54,7 +54,7 @@ public:
   /// Cancellation: all types. It cancels the work.
   template <class Work, class Token>
   auto async_hold(Work work, Token&& when_over) {
-    return asio::async_initiate<Token, hold_signature>(hold_initiation{this}, when_over, std::move(work));
+    return asio::async_initiate<Token, hold_signature>(hold_initiation{*this}, when_over, std::move(work));
   }
 
   /// Waits until the holder must stop its work, as `object_operations::async_wait_lock_lost` does with
@@ -95,25 +95,32 @@ private:
 
   struct hold_initiation {
     using executor_type = asio::any_io_executor;
-    [[nodiscard]] executor_type get_executor() const noexcept { return lock->executor_; }
+
+    explicit hold_initiation(const held_lock& of)
+        : executor{of.executor_}, holder{of.session_.binding_}, name{of.key_}, fence{of.token_}, grace{of.grace_} {}
+    [[nodiscard]] executor_type get_executor() const noexcept { return executor; }
 
     template <class Handler, class Work>
     void operator()(Handler&& handler, Work work) const {
-      executor_type on = lock->executor_;
+      executor_type on = executor;
       // The executor of a future, for example, cannot run a coroutine.
       using own_executor = asio::associated_executor_t<std::decay_t<Handler>, executor_type>;
       if constexpr (asio::can_query_v<own_executor, asio::execution::context_t>)
-        on = asio::get_associated_executor(handler, lock->executor_);
+        on = asio::get_associated_executor(handler, executor);
       const auto start = [kept = std::make_shared<Work>(std::move(work))](const executor_type& at, work_handler then) {
         co_spawn(at, std::move(*kept), std::move(then));
       };
-      lock->start_hold(on, start, {std::forward<Handler>(handler), lock->executor_});
+      begin(on, start, detail::completion<hold_signature>::of_call(std::forward<Handler>(handler), executor));
     }
+    void begin(const executor_type& on, work_starter start, detail::completion<hold_signature> done) const;
 
-    const held_lock* lock;
+    executor_type executor;
+    std::shared_ptr<session_binding> holder;
+    bytes name;
+    version fence;
+    duration grace;
   };
 
-  void start_hold(const asio::any_io_executor& on, work_starter start, detail::completion<hold_signature> done) const;
   static void start_wait_lost(const std::shared_ptr<session_binding>& holder, const bytes& name, const version& fence,
                               duration grace, loss_completion done);
   static void start_release(const std::shared_ptr<session_binding>& holder,

@@ -128,6 +128,8 @@ struct log_status {
   std::string load_obstacle{};
   std::uint64_t stopped_at = 0;          ///< the entry at which its state machine has failed or is paused; 0: none
   std::vector<std::uint64_t> skipped{};  ///< the entries that no state machine applies, in ascending order
+  /// What a node that is catching up is busy with or waits for, if that can take long; otherwise empty.
+  std::string activity{};
 };
 
 /// Returns the name of an enumerator.

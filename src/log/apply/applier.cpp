@@ -360,6 +360,7 @@ void applier::end_call(const machine_result& result, local_log& log, const log_s
     return step.out.report(log_level::warning, result.problem);
   }
   if (result.error) return fail(result, log, step.now);
+  if (!result.problem.empty()) step.out.report(log_level::warning, result.problem);
   if (result.of == machine_job::kind::recover && !result.has_recovered) return retry_.refuse();
   const duration took = step.now - began_at_;
   if (result.of == machine_job::kind::apply) {
@@ -425,7 +426,6 @@ void applier::note_load(const machine_result& result, local_log& log, const log_
   ++snapshots_loaded_;
   has_taken_snapshot_ = result.has_taken_snapshot;
   if (has_taken_snapshot_) log.distrust_snapshot();
-  if (!result.problem.empty()) step.out.report(log_level::warning, result.problem);
   epoch_ = log.stored().snapshot.value_or(snapshot_info{}).at.epoch;
   half_loaded_.reset();
   if (!is_retrying()) failure_.clear();

@@ -31,8 +31,9 @@ protected:
 struct load_rules {
   /// L7: false if the present database may be of another history. It is then set aside, or else refused.
   bool is_former_identified = true;
-  /// Called before the database gets a link to a file of the snapshot that it will change. Empty: it must get none.
-  std::function<void()> before_taking{};
+  /// Called before the database gets a link to a file of the snapshot that it will change, with the `directory_id` that
+  /// it will have then. Empty: it must get no such link.
+  std::function<void(const std::string&)> before_taking{};
 };
 
 /// What the log can ask a `disk_state_machine` beyond the functions of `state_machine`.
@@ -48,11 +49,15 @@ public:
   [[nodiscard]] virtual bool refuses_snapshots() const noexcept = 0;
   /// Whether an error has left the database closed.
   [[nodiscard]] virtual bool needs_recovery() const noexcept = 0;
+  /// Returns a text that changes when a load swaps the database's directory.
+  [[nodiscard]] virtual std::string directory_id() const { return {}; }
+  /// Returns what the operator should know about the calls since the last one, or an empty text.
+  [[nodiscard]] virtual std::string take_warning() { return {}; }
 
   /// Takes the place of `write_snapshot`.
   virtual void save(snapshot_writer& out, save_folder& folder) = 0;
-  /// Takes the place of `load_snapshot`. Returns a warning, or an empty text.
-  [[nodiscard]] virtual std::string load(std::uint64_t index, snapshot_reader& in, const load_rules& rules) = 0;
+  /// Takes the place of `load_snapshot`.
+  virtual void load(std::uint64_t index, snapshot_reader& in, const load_rules& rules) = 0;
   [[nodiscard]] virtual streamed_files& streams() noexcept = 0;
 
 protected:

@@ -279,6 +279,7 @@ void machine_worker::sync(machine_result& result) {
   result.last_applied = call_machine("last_applied", [this] { return machine_.last_applied(); });
   result.history = stored_history();
   if (result.last_applied == 0) result.has_unreplicated_data = has_unreplicated_data(machine_);
+  if (guard_ != nullptr) result.problem = guard_->take_warning();
 }
 
 std::optional<history_id> machine_worker::stored_history() {
@@ -351,8 +352,7 @@ void machine_worker::load_snapshot(const machine_job& job, machine_result& resul
   if (!stored) throw damaged_snapshot(folder_, name);
   const position& at = stored->info.at;
   // The database may have changed the files that it has taken in an earlier run of this load.
-  const bool is_loaded = guard_ != nullptr && has_mark(folder_, stored->root, root_marks::taken) &&
-                         guard_->position_to_replace().index == at.index;
+  const bool is_loaded = has_taken(*stored);
   if (!is_loaded) verify_snapshot(*stored, job, report_progress);
   if (guard_ == nullptr) expect_plain_snapshot(folder_, *stored);
   if (has_file(folder_, snapshot_names::restored)) admit_restored_snapshot(machine_, folder_, guard_ != nullptr);
@@ -364,7 +364,9 @@ void machine_worker::load_snapshot(const machine_job& job, machine_result& resul
               .has_recovered = true};
     return;
   }
-  const load_rules rules{is_identified(held, job, at), [&] { set_mark(folder_, stored->root, root_marks::taken); }};
+  const load_rules rules{is_identified(held, job, at), [&](const std::string& taker) {
+                           set_mark(folder_, stored->root, root_marks::taken, '<' + taker + '>');
+                         }};
   if (!is_loaded) replace_state(*stored, rules, result, report_progress);
   result.has_taken_snapshot = has_mark(folder_, stored->root, root_marks::taken);
   if (stored_history()) store_history({at.log, at.epoch, at.index});
@@ -373,6 +375,14 @@ void machine_worker::load_snapshot(const machine_job& job, machine_result& resul
     throw job_failure{errc::machine_failed, "last_applied is " + std::to_string(result.last_applied) +
                                                 " after load_snapshot: expected " + std::to_string(at.index)};
   }
+}
+
+/// An equal index does not show that the swap has happened: a damaged database may be at the snapshot's index, too.
+bool machine_worker::has_taken(const stored_snapshot& stored) {
+  if (guard_ == nullptr || !has_mark(folder_, stored.root, root_marks::taken)) return false;
+  if (guard_->position_to_replace().index != stored.info.at.index) return false;
+  const bytes takers = read_file_part(folder_, stored.root + root_marks::taken, 0, pass_chunk_size);
+  return takers.text().contains('<' + guard_->directory_id() + '>');
 }
 
 void machine_worker::verify_snapshot(const stored_snapshot& stored, const machine_job& job,
@@ -391,12 +401,12 @@ void machine_worker::replace_state(const stored_snapshot& stored, const load_rul
     access.supervise([&] {
       call_machine("load_snapshot", [&] {
         if (guard_ == nullptr) return machine_.load_snapshot(stored.info.at.index, in);
-        result.problem = guard_->load(stored.info.at.index, in, rules);
+        guard_->load(stored.info.at.index, in, rules);
       });
       in.check_rest();
-      walk_tree(folder_, stored.root, [&](const std::string& /*name*/, const file_facts& facts) {
+      walk_tree(folder_, stored.root, [&](const std::string& name, const file_facts& facts) {
         in.report_progress();
-        result.linked_bytes += facts.bytes_without_space();
+        result.linked_bytes += folder_.bytes_without_space(name, facts);
       });
     });
   } catch (const job_failure& failed) {
@@ -409,18 +419,22 @@ void machine_worker::replace_state(const stored_snapshot& stored, const load_rul
 
 void machine_worker::write_snapshot(const position& at, const std::function<void()>& resume_applying,
                                     const std::function<void()>& report_progress) {
+  snapshot_trace trace{folder_};
   snapshot_output file{folder_, at, expect_room_};
   snapshot_access access{is_stopped_, report_progress};
   file_snapshot_writer out{file, access, guard_ == nullptr ? nullptr : &guard_->streams(), resume_applying,
                            watch_folder_ ? watch_folder_() : nullptr};
   try {
+    trace.begin_call();
     access.supervise([&] {
       call_machine("write_snapshot",
                    [&] { guard_ == nullptr ? machine_.write_snapshot(out) : guard_->save(out, out); });
     });
     if (file.has_folder()) out.resume_applying();
     access.supervise([&] { file.finish([&] { out.report_progress(); }); });
+    trace.end_call();
   } catch (...) {
+    trace.end_failed_call();
     if (file.has_folder()) out.resume_applying();
     file.discard([&] { snapshot_access{is_stopped_, report_progress}.attempt([] {}); });
     throw;

@@ -69,6 +69,7 @@ private:
   void store_history(const history_id& id);
   void apply(const machine_job& job, machine_result& result);
   void pass_entries(const machine_job& job, machine_result& result);
+  [[nodiscard]] bool has_taken(const stored_snapshot& stored);
   void verify_snapshot(const stored_snapshot& stored, const machine_job& job,
                        const std::function<void()>& report_progress);
   void replace_state(const stored_snapshot& stored, const load_rules& rules, machine_result& result,

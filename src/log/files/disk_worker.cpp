@@ -119,6 +119,7 @@ stored_state disk_worker::stored() const {
   now.identified_from = identified_from_;
   now.skips = skips_;
   now.suspects = suspects_;
+  now.has_fatal_snapshots = has_fatal_snapshots_;
   now.is_streamed = snapshot_ && is_streamed_;
   now.equalled_copies = equalled_copies_;
   now.has_damaged_folder = !snapshot_ && (!root_.empty() || !doubtful_.empty());
@@ -146,6 +147,7 @@ void disk_worker::perform(const disk::open& /*job*/, disk_result& result) {
   trace_file trace{folder_};
   suspects_ = trace.read();
   if (suspects_.deaths >= suspect_entries::deaths_max) trace.write(suspects_.for_next_start());
+  has_fatal_snapshots_ = snapshot_trace{folder_}.shows_deaths();
   folder_.remove(snapshot_names::writing);
   const auto report_damage = [&](const char* name) {
     if (!has_file(folder_, name)) return;

@@ -108,6 +108,7 @@ private:
   std::uint64_t identified_from_ = 0;
   std::optional<log_skips> skips_;
   suspect_entries suspects_;
+  bool has_fatal_snapshots_ = false;
   snapshot_tag copy_of_;
   std::vector<std::uint64_t> equalled_copies_;
   std::optional<position> adopting_;

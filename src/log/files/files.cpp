@@ -1,5 +1,7 @@
 #include "log/files/files.hpp"
 
+#include <algorithm>
+
 #include "artillery/error.hpp"
 #include "log/files/file_format.hpp"
 #include "log/files/streamed_files.hpp"
@@ -67,6 +69,12 @@ file_facts files::examine(const std::string& name) {
   check(folder_->examine(name, found), "examine", name);
   const auto streamed = streams_ == nullptr ? std::nullopt : streams_->size_of(name);
   return streamed ? file_facts{.what = found.what, .size = *streamed, .is_linked = true} : found;  // it takes no space
+}
+
+std::uint64_t files::bytes_without_space(const std::string& name, const file_facts& facts) {
+  if (facts.is_linked) return facts.size;
+  const bool is_large = facts.size >= (std::uint64_t{1} << 20U);  // small files hardly count
+  return std::min(facts.size, facts.hole_bytes + (is_large ? folder_->shared_bytes(name) : 0));
 }
 
 std::vector<std::string> files::names_in(const std::string& name) {

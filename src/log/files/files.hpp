@@ -42,6 +42,8 @@ public:
   void rename(const std::string& from, const std::string& to);
   void remove(const std::string& name);
   [[nodiscard]] file_facts examine(const std::string& name);
+  /// Returns the bytes of an examined file that deleting it would not free.
+  [[nodiscard]] std::uint64_t bytes_without_space(const std::string& name, const file_facts& facts);
   [[nodiscard]] std::vector<std::string> names_in(const std::string& name);
   void make_folder(const std::string& name);
   [[nodiscard]] bool try_link(const std::string& from, const std::string& to) {

@@ -15,6 +15,9 @@ constexpr std::size_t trace_record_size = 3 * sizeof(std::uint64_t) + sizeof(std
 /// An append is much cheaper than emptying the file. These records fit into one block.
 constexpr std::size_t trace_records_max = 128;
 
+constexpr const char* snapshot_trace_name = "saving";
+constexpr std::uint64_t snapshot_deaths_max = 3;
+
 std::vector<std::byte> encode_trace(const suspect_entries& of) {
   std::vector<std::byte> record;
   detail::writer out{record};
@@ -44,6 +47,27 @@ void trace_file::write(const suspect_entries& next) noexcept try {
   folder_.append(trace_name, encode_trace(next));
 } catch (const std::exception&) {
   written_ = 0;
+}
+
+void snapshot_trace::begin_call() {
+  folder_.append(snapshot_trace_name, as_bytes("."));
+}
+
+void snapshot_trace::end_call() {
+  folder_.unlink(snapshot_trace_name);
+}
+
+void snapshot_trace::end_failed_call() noexcept try {
+  end_call();
+} catch (const std::exception&) {  // the next snapshot removes the file
+}
+
+bool snapshot_trace::shows_deaths() noexcept try {
+  if (folder_.examine(snapshot_trace_name).size < snapshot_deaths_max) return false;
+  folder_.truncate(snapshot_trace_name, snapshot_deaths_max - 1);
+  return true;
+} catch (const std::exception&) {
+  return false;
 }
 
 }  // namespace artillery::replication::machines

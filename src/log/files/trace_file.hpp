@@ -21,4 +21,22 @@ private:
   std::size_t written_ = 0;
 };
 
+/// The file that counts the calls of `write_snapshot` in a row that have not returned. It is never synced either.
+class snapshot_trace {
+public:
+  explicit snapshot_trace(files& folder) noexcept : folder_{folder} {}
+
+  // These two throw.
+  void begin_call();
+  void end_call();
+  /// Like `end_call`, for a caller that has another error to report.
+  void end_failed_call() noexcept;
+  /// Returns whether snapshots keep ending the process. The next start then gets one attempt, since the program may
+  /// have been corrected.
+  [[nodiscard]] bool shows_deaths() noexcept;
+
+private:
+  files& folder_;
+};
+
 }  // namespace artillery::replication::machines

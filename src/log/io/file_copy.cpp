@@ -62,11 +62,12 @@ void copy_file_in_pieces(const std::filesystem::path& from, const std::filesyste
 
 }  // namespace
 
-std::uint64_t space_of_directory(const std::filesystem::path& path) {
+std::uint64_t space_of_directory(const std::filesystem::path& path, linked_files linked) {
   std::uint64_t sum = 0;
   std::error_code is_gone;
   for (std::filesystem::recursive_directory_iterator each{path, is_gone}, end; each != end; each.increment(is_gone)) {
-    if (struct stat about{}; ::lstat(each->path().c_str(), &about) == 0)
+    struct stat about{};
+    if (::lstat(each->path().c_str(), &about) == 0 && (linked == linked_files::count || about.st_nlink == 1))
       sum += static_cast<std::uint64_t>(std::min<off_t>(about.st_size, about.st_blocks * S_BLKSIZE));
   }
   return sum;

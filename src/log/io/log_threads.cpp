@@ -89,8 +89,7 @@ struct log_threads::workers {
     return "the disk of " + place +
            " has too little space for a snapshot of the database, so this node can supply no new replica and no "
            "backup. Free space there (df), or set snapshot_directory to another disk. If save streams, or makes hard "
-           "links or "
-           "reflinks, override space_for_save";
+           "links or reflinks, override space_for_save";
   }
 
   /// The paths in an error lead through the log's folder, so they do not show the disk.

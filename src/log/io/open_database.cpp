@@ -12,7 +12,7 @@
 #include "base/codec/crc32c.hpp"
 #include "log/apply/foreign_data.hpp"
 #include "log/io/copying_folder.hpp"
-#include "log/io/file_copy.hpp"
+#include "log/io/database_load.hpp"
 
 namespace artillery::replication::machines {
 
@@ -96,45 +96,6 @@ private:
   bool has_resumed_ = false;
   std::optional<exclusive_access> access_;
   std::map<std::string, std::unique_ptr<streamed_file>, std::less<>> streams_;
-};
-
-class open_database::loading final : public load_context {
-public:
-  loading(open_database& of, snapshot_reader& in, std::filesystem::path snapshot, const load_rules& rules) noexcept
-      : of_{of}, in_{in}, snapshot_{std::move(snapshot)}, rules_{rules} {}
-
-  void report_progress() override {
-    of_.step_();
-    in_.report_progress();
-  }
-  std::filesystem::path target() override {
-    if (!of_.directory_)
-      throw std::logic_error{"target needs a directory: pass it to disk_state_machine's constructor"};
-    return of_.directory_->staging();
-  }
-  void read_to_file(const std::filesystem::path& file) override { in_.read_to_file(file); }
-
-private:
-  enum class copies : std::uint8_t { undecided, fit, do_not_fit };
-
-  /// Only the database in a directory changes its files after the load, and not before.
-  bool gives_away(const std::filesystem::path& file) override {
-    if (!rules_.before_taking || !of_.directory_ || snapshot_.empty() ||
-        !file.native().starts_with((snapshot_ / "").native()))
-      return false;
-    if (copies_ == copies::undecided) {
-      const bool fits = space_of_directory(snapshot_) <= std::filesystem::space(target()).available / 2;
-      if (!fits) rules_.before_taking();
-      copies_ = fits ? copies::fit : copies::do_not_fit;
-    }
-    return copies_ == copies::do_not_fit;
-  }
-
-  open_database& of_;
-  snapshot_reader& in_;
-  const std::filesystem::path snapshot_;
-  const load_rules& rules_;
-  copies copies_ = copies::undecided;
 };
 
 // --- opening and closing ---
@@ -318,13 +279,16 @@ position open_database::position_to_replace() {
   return index == 0 ? position{} : history_id::from_text(stored().history).position_at(index);
 }
 
-std::string open_database::load(std::uint64_t index, snapshot_reader& in, const load_rules& rules) {
+void open_database::load(std::uint64_t index, snapshot_reader& in, const load_rules& rules) {
   if (state_ == state::unopened) reopen();
   if (!rules.is_former_identified && !directory_) throw_refusal(unidentified_database(shared_.name()));
   const std::string folder = in.folder();
   const std::filesystem::path snapshot = folder.empty() ? std::filesystem::path{} : std::filesystem::absolute(folder);
-  loading context{*this, in, snapshot, rules};
-  const auto progress = [&] { context.report_progress(); };
+  const auto progress = [&] {
+    step_();
+    in.report_progress();
+  };
+  database_load context{in, snapshot, directory_ ? directory_->staging() : "", rules, progress};
   const auto fill = [&] { shared_.call(call_kind::serial, "load", [&] { engine_.load(snapshot, context); }); };
   if (directory_) {
     directory_->stage(fill, progress);
@@ -351,7 +315,15 @@ std::string open_database::load(std::uint64_t index, snapshot_reader& in, const 
   step_();
   store_history_id({});  // the snapshot has that of its donor
   step_();
-  const std::string aside = directory_ ? directory_->remove_leftovers(progress) : "";
+  if (directory_) directory_->remove_leftovers(progress);
+}
+
+std::string open_database::directory_id() const {
+  return directory_ ? id_of_directory(directory_->path()) : "";
+}
+
+std::string open_database::take_warning() {
+  const std::string aside = directory_ ? directory_->take_aside() : "";
   if (aside.empty()) return {};
   return "a snapshot has replaced a database that could not be identified as one of this chain. It is kept in " +
          aside + ". Delete that once you know that you do not need it";

@@ -25,7 +25,7 @@ public:
   std::uint64_t last_applied() override;
   /// Only `save` streams files. This function copies them.
   void write_snapshot(snapshot_writer& out) override;
-  void load_snapshot(std::uint64_t index, snapshot_reader& in) override { static_cast<void>(load(index, in, {})); }
+  void load_snapshot(std::uint64_t index, snapshot_reader& in) override { load(index, in, {}); }
   bool sync() override;
   std::optional<std::uint64_t> compute_digest(digest_context& context) override;
   std::uint64_t digest_version() override { return engine_.digest_version(); }
@@ -38,8 +38,10 @@ public:
   [[nodiscard]] position position_to_replace() override;
   [[nodiscard]] bool refuses_snapshots() const noexcept override;
   [[nodiscard]] bool needs_recovery() const noexcept override { return state_ != state::open; }
+  [[nodiscard]] std::string directory_id() const override;
+  [[nodiscard]] std::string take_warning() override;
   void save(snapshot_writer& out, save_folder& folder) override;
-  [[nodiscard]] std::string load(std::uint64_t index, snapshot_reader& in, const load_rules& rules) override;
+  void load(std::uint64_t index, snapshot_reader& in, const load_rules& rules) override;
   [[nodiscard]] stream_table& streams() noexcept override { return streams_; }
 
   /// Returns null if the engine has no directory. The first call must not overlap with any other.
@@ -65,7 +67,6 @@ private:
   using exclusive_access = disk_adapter::exclusive_access;
   using call_kind = disk_adapter::call_kind;
   class saving;
-  class loading;
 
   [[nodiscard]] content& stored();
   void expect_open();

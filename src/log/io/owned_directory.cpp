@@ -48,6 +48,12 @@ void give_access_of(const struct stat& model, const std::filesystem::path& to) n
 
 }  // namespace
 
+std::string id_of_directory(const std::filesystem::path& path) {
+  struct stat about{};
+  if (::stat(path.c_str(), &about) != 0) throw_file_error(net::last_file_error(), "examine", path);
+  return std::to_string(about.st_ino);
+}
+
 bool are_on_different_mounts(const std::filesystem::path& one, const std::filesystem::path& other) {
   const std::filesystem::path first = existing_part_of(std::filesystem::absolute(one));
   const std::filesystem::path second = existing_part_of(std::filesystem::absolute(other));
@@ -135,16 +141,16 @@ void owned_directory::remove_attempts(const progress_hook& progress) {
   remove(failed_, progress);
 }
 
-std::string owned_directory::remove_leftovers(const progress_hook& progress) {
+void owned_directory::remove_leftovers(const progress_hook& progress) {
   remove_attempts(progress);
-  std::string aside;
   if (exists(keep_) && exists(replaced_)) {
+    std::string aside;
     for (int number = 1; aside.empty() || exists(aside); ++number) aside = name_ + ".aside-" + std::to_string(number);
     parent_->rename(replaced_, aside);
+    aside_ = parent_->path_of(aside);
   }
   remove(replaced_, progress);
   remove(keep_, progress);
-  return aside.empty() ? aside : parent_->path_of(aside);
 }
 
 void owned_directory::keep_former() {

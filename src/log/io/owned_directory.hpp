@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "log/files/file_tree.hpp"
 
@@ -33,8 +34,10 @@ public:
   void prepare();
   /// Whether the content is from a swap after which the database has never worked.
   [[nodiscard]] bool has_replaced() const { return exists(replaced_); }
-  /// Call this once the database has opened. Returns where it has set the old content aside, or an empty text.
-  std::string remove_leftovers(const progress_hook& progress);
+  /// Call this once the database has opened.
+  void remove_leftovers(const progress_hook& progress);
+  /// Returns where old content was set aside since the last call, or an empty text.
+  [[nodiscard]] std::string take_aside() noexcept { return std::exchange(aside_, {}); }
 
   /// Calls `fill` with an empty `staging`, and makes its content durable.
   void stage(const std::function<void()>& fill, const progress_hook& progress);
@@ -62,7 +65,11 @@ private:
   std::string failed_ = name_ + ".artillery-failed";
   std::string keep_ = name_ + ".artillery-keep";
   std::unique_ptr<files> parent_;
+  std::string aside_;
 };
+
+/// Returns the inode number of a directory, which a rename keeps. Throws.
+[[nodiscard]] std::string id_of_directory(const std::filesystem::path& path);
 
 /// Whether hard links and renames cannot pass between the two directories. One may be missing, like its parents.
 [[nodiscard]] bool are_on_different_mounts(const std::filesystem::path& one, const std::filesystem::path& other);

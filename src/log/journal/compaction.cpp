@@ -43,13 +43,24 @@ bool compaction::must_give_up(std::uint64_t durable, const local_log& log, const
          (is_trimmed && log.stored().journal_bytes > setup.journal_bytes_max(snapshot.size));
 }
 
+/// Otherwise one node that keeps asking for a snapshot would keep all others restarting.
+void compaction::postpone_fatal_snapshots(const local_log& log, const log_step& step) {
+  if (!log.stored().has_fatal_snapshots || std::exchange(has_postponed_, true)) return;
+  if (mutant(log_mutation::forgets_fatal_snapshot)) return;
+  retries_at_ = step.now + step.setup.config.snapshot_timeout;
+  problem_ =
+      "this node's process keeps ending while its state machine writes a snapshot, so the next one waits for "
+      "snapshot_timeout. Check the node's memory, or correct the program. A restart tries again at once";
+}
+
 void compaction::flush(file_demand demand, applier& machine, local_log& log, const log_step& step) {
+  postpone_fatal_snapshots(log, step);
   is_snapshot_stuck_ =
       machine.is_writing_snapshot() && step.is_due(progressed_at_ + step.setup.config.snapshot_timeout);
   if (is_snapshot_stuck_)
     problem_ =
-        "write_snapshot has made no progress within snapshot_timeout, so the log grows on disk. If it hangs, restart "
-        "this node. If it needs so long, call snapshot_writer::report_progress, or raise that limit";
+        "write_snapshot or save has made no progress within snapshot_timeout, so the log grows on disk. If it hangs, "
+        "restart this node. If it needs so long, call report_progress in it, or raise that limit";
   if (!machine.works() || machine.is_writing_snapshot() || !log.is_settled() || log.stored().must_load) return;
   const snapshot_info snapshot = log.usable_snapshot().value_or(snapshot_info{});
   if (machine.applied() + 1 < log.stored().first || machine.applied() < snapshot.at.index) return;
@@ -101,6 +112,7 @@ void compaction::flush(file_demand demand, applier& machine, local_log& log, con
 }
 
 void compaction::flush_stopped(bool is_backup, applier& machine, local_log& log, const log_step& step) {
+  postpone_fatal_snapshots(log, step);
   if (machine.is_writing_snapshot() || !log.is_settled() || log.stored().must_load || !step.is_due(retries_at_)) return;
   if (!is_backup) return problem_.clear();
   if (machine.is_resting() && machine.applied() > 0 && !log.usable_snapshot()) write_snapshot(true, machine, log, step);

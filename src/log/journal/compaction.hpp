@@ -47,6 +47,7 @@ public:
   [[nodiscard]] const std::string& problem() const noexcept { return problem_; }
 
 private:
+  void postpone_fatal_snapshots(const local_log& log, const log_step& step);
   void write_snapshot(bool is_backup, applier& machine, local_log& log, const log_step& step);
   [[nodiscard]] bool must_give_up(std::uint64_t durable, const local_log& log, const log_setup& setup) const noexcept;
 
@@ -61,6 +62,7 @@ private:
   time_point progressed_at_{};  // of `write_snapshot`
   bool is_snapshot_stuck_ = false;
   bool is_for_backup_ = false;
+  bool has_postponed_ = false;
   std::string problem_;
 };
 

@@ -26,7 +26,7 @@ std::string removal_command(const node_id& node, const chain_facts& chain) {
 }
 
 std::string removal_advice(const node_id& node, const chain_facts& chain) {
-  return ". If it is gone for good, run " + removal_command(node, chain);
+  return node == chain.self.id.node ? "" : ". If it is gone for good, run " + removal_command(node, chain);
 }
 
 }  // namespace

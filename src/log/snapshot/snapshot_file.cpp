@@ -60,8 +60,8 @@ bool has_mark(files& folder, const std::string& root, const char* mark) {
   return is_root(root) && folder.examine(root + mark).what == file_facts::kind::file;
 }
 
-void set_mark(files& folder, const std::string& root, const char* mark) {
-  folder.append(root + mark, {});
+void set_mark(files& folder, const std::string& root, const char* mark, std::string_view note) {
+  folder.append(root + mark, as_bytes(note));
   folder.sync(root + mark);
   folder.sync(root);
 }

@@ -33,7 +33,7 @@ inline constexpr const char* received = "received-";
 inline constexpr const char* erased = "erased-";
 }  // namespace root_prefixes
 
-/// Empty files in the folder of a snapshot.
+/// Files in the folder of a snapshot that say something about it.
 namespace root_marks {
 inline constexpr const char* streamed = "/streamed";  ///< some of its files exist only while the database is open
 inline constexpr const char* taken = "/taken";        ///< a load has linked files that the database will change
@@ -56,7 +56,8 @@ inline constexpr std::size_t snapshot_trailer_size = 12;
 [[nodiscard]] std::optional<stored_snapshot> find_snapshot(files& folder, const std::string& name);
 /// Whether a snapshot with a folder has this one of the `root_marks`.
 [[nodiscard]] bool has_mark(files& folder, const std::string& root, const char* mark);
-void set_mark(files& folder, const std::string& root, const char* mark);
+/// Appends `note` to the mark's file.
+void set_mark(files& folder, const std::string& root, const char* mark, std::string_view note = {});
 /// Writes and syncs the new file of a snapshot with a folder.
 void write_snapshot_reference(files& folder, const std::string& name, const stored_snapshot& to);
 /// Returns a name that is not in use.

@@ -94,7 +94,7 @@ void snapshot_output::finish_folder(const snapshot_part& stream, const progress_
     if (!mutant(log_mutation::folder_is_not_synced)) unsynced.push_back(name);
     if (unsynced.size() == unsynced_files_max) sync_files(folder_, std::exchange(unsynced, {}), progress);
     made.info.size += facts.size;
-    made.linked_bytes += facts.bytes_without_space();
+    made.linked_bytes += folder_.bytes_without_space(name, facts);
   });
   sync_files(folder_, unsynced, progress);
   std::ranges::sort(listed, {}, &snapshot_part::name);

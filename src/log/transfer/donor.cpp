@@ -89,6 +89,14 @@ void donor::flush(const machine_report& own, const log_step& step) {
   constexpr std::size_t piece_reads_max = 4;
   constexpr duration late_max = std::chrono::milliseconds{20};  // a timer that is so late does not lower the rate
   if (!problem_.empty() && step.is_due(problem_until_)) problem_.clear();
+  // The pieces are read in the order of their tickets.
+  const auto oldest = std::ranges::find_if(reads_, [](const auto& each) { return each.second.of.size != 0; });
+  if (oldest != reads_.end() && step.is_due(oldest->second.asked_at + step.setup.config.snapshot_timeout)) {
+    problem_ =
+        "a read of this node's snapshot has not returned within snapshot_timeout, so it supplies no snapshots and no "
+        "backups. Check its disk, and streamed_file::read if the database streams. Then restart this node";
+    problem_until_ = step.now;
+  }
   const std::uint64_t rate = step.setup.config.snapshot_bytes_per_second;
   for (; !queue_.empty() && piece_reads_ < piece_reads_max && step.is_due(sends_at_); queue_.pop_front()) {
     const open_read& next = queue_.front();

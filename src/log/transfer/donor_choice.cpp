@@ -33,6 +33,10 @@ void donor_choice::update(const snapshot_need& need, const partial_snapshot& par
   if (donor_ && last_piece_at_) return;
   if (former_.is_none()) former_ = need.leader;
   const auto find = [&](const auto& fits) { return peers.source(former_, step.chain, fits); };
+  // A donor that has restarted may have another address.
+  if (donor_ && !mutant(log_mutation::keeps_donor_address))
+    donor_ =
+        find([this](const machine_report& each) { return each.self.id.node == donor_->id.node; }).value_or(*donor_);
   const auto is_complete = [lowest](const machine_report& each) {
     return each.state == machine_state::complete && each.applied >= lowest;
   };

@@ -26,8 +26,8 @@ void gap_repair::flush(const copy_gap& gap, const machine_report& own, const pee
   }
   problem_ = "this node lacks entry " + std::to_string(own.applied + 1) +
              ", which lies before the start of the log, and no node offers it or a snapshot. Repair the failed state "
-             "machines of other nodes, or start a node that has a "
-             "complete copy. Only if there is none, restore a backup";
+             "machines of other nodes, or start a node that has a complete copy. Only if there is none, restore a "
+             "backup";
 }
 
 /// Asks another node for entries. Returns false if none has them.

@@ -31,24 +31,6 @@ bool has_space_beyond_end(int folder, const std::string& name) {
   return ::fstatat(folder, name.c_str(), &about, 0) == 0 && about.st_blocks * S_BLKSIZE > about.st_size + notable_space;
 }
 
-/// Returns 0 if the file system cannot tell.
-std::uint64_t shared_bytes_of(const open_file& file) {
-  constexpr std::uint32_t at_once = 128;
-  alignas(fiemap) std::array<std::byte, sizeof(fiemap) + at_once * sizeof(fiemap_extent)> memory{};
-  fiemap& map = *reinterpret_cast<fiemap*>(memory.data());
-  map.fm_extent_count = at_once;
-  std::uint64_t shared = 0;
-  for (std::uint64_t next = 0;;) {
-    map.fm_start = next;
-    map.fm_length = FIEMAP_MAX_OFFSET;
-    if (::ioctl(file.handle(), FS_IOC_FIEMAP, &map) != 0 || map.fm_mapped_extents == 0) return shared;
-    for (const fiemap_extent& each : std::span{&map.fm_extents[0], map.fm_mapped_extents}) {
-      if ((each.fe_flags & FIEMAP_EXTENT_SHARED) != 0) shared += each.fe_length;
-      next = each.fe_logical + each.fe_length;
-    }
-  }
-}
-
 }  // namespace
 
 std::error_code linux_directory::list_names(std::vector<std::string>& into) {
@@ -189,9 +171,25 @@ std::error_code linux_directory::examine(const std::string& name, artillery::det
                                    static_cast<std::uint64_t>(about.st_mtim.tv_nsec);
   into = {kind::file, static_cast<std::uint64_t>(about.st_size), about.st_nlink > 1, written_at ^ about.st_ino};
   into.hole_bytes = static_cast<std::uint64_t>(std::max<off_t>(about.st_size - about.st_blocks * S_BLKSIZE, 0));
-  if (!into.is_linked && about.st_size >= notable_space)
-    into.shared_bytes = shared_bytes_of(open_file{open(name, O_RDONLY)});
   return {};
+}
+
+std::uint64_t linux_directory::shared_bytes(const std::string& name) {
+  const open_file file{open(name, O_RDONLY)};
+  constexpr std::uint32_t at_once = 128;
+  alignas(fiemap) std::array<std::byte, sizeof(fiemap) + at_once * sizeof(fiemap_extent)> memory{};
+  fiemap& map = *reinterpret_cast<fiemap*>(memory.data());
+  map.fm_extent_count = at_once;
+  std::uint64_t shared = 0;
+  for (std::uint64_t next = 0;;) {
+    map.fm_start = next;
+    map.fm_length = FIEMAP_MAX_OFFSET;
+    if (::ioctl(file.handle(), FS_IOC_FIEMAP, &map) != 0 || map.fm_mapped_extents == 0) return shared;
+    for (const fiemap_extent& each : std::span{&map.fm_extents[0], map.fm_mapped_extents}) {
+      if ((each.fe_flags & FIEMAP_EXTENT_SHARED) != 0) shared += each.fe_length;
+      next = each.fe_logical + each.fe_length;
+    }
+  }
 }
 
 std::error_code linux_directory::make_folder(const std::string& name) {

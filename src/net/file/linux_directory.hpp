@@ -31,6 +31,7 @@ public:
   std::error_code rename(const std::string& from, const std::string& to) override;
   std::error_code remove_durably(const std::string& name) override;
   std::error_code examine(const std::string& name, artillery::detail::file_facts& into) override;
+  std::uint64_t shared_bytes(const std::string& name) override;
   std::error_code list_folder(const std::string& name, std::vector<std::string>& into) override;
   std::error_code make_folder(const std::string& name) override;
   bool try_link(const std::string& from, const std::string& to) override;

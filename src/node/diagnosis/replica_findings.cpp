@@ -126,7 +126,8 @@ void examine_own_log(const examined_replica& own, const peer_lookup& peers, cons
     return found.add(finding_code::log_catching_up, "the replicated log of this node waits for the chain");
   found.add(finding_code::log_catching_up, "the replicated log of this node is catching up: it has applied " +
                                                std::to_string(log->applied) + " of " + std::to_string(log->committed) +
-                                               " known entries");
+                                               " known entries" +
+                                               (log->activity.empty() ? "" : ", and " + log->activity));
 }
 
 }  // namespace

@@ -309,7 +309,7 @@ void call_table::close(std::error_code why) {
   targets_ = {};
   publish_client();
   fail_waiting(why);
-  ending_.give();
+  ending_.give(why);
 }
 
 void call_table::fail_waiting(std::error_code why) {

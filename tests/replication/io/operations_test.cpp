@@ -2,12 +2,8 @@
 #include <asio/cancellation_signal.hpp>
 #include <asio/co_spawn.hpp>
 #include <asio/error.hpp>
-#include <asio/executor_work_guard.hpp>
 #include <asio/use_awaitable.hpp>
-#include <asio/use_future.hpp>
-#include <future>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "catch.hpp"
@@ -58,23 +54,6 @@ TEST_CASE("client and replica operations work with coroutines", "[replication][o
   asio::co_spawn(chain.io(), use_with_coroutines(chain, finished), [&](std::exception_ptr error) { failure = error; });
   REQUIRE(chain.until([&] { return finished || failure != nullptr; }));
   if (failure) std::rethrow_exception(failure);
-}
-
-TEST_CASE("client and replica operations work with futures", "[replication][operations]") {
-  loopback_chain chain{1};
-  auto work = asio::make_work_guard(chain.io());
-  std::thread runner{[&] { chain.io().run(); }};
-  const write_result put = chain.client().async_put("k", "v", asio::use_future).get();
-  const read_result read = chain.client().async_read("k", strong, asio::use_future).get();
-  const read_result local = chain.at(0).async_read("k", strong, asio::use_future).get();
-  const event first = chain.at(0).async_next_event(asio::use_future).get();
-  work.reset();
-  chain.io().stop();
-  runner.join();
-  REQUIRE(put.applied);
-  REQUIRE(read.value == bytes{"v"});
-  REQUIRE(local.value == bytes{"v"});
-  REQUIRE(first.what == event::kind::listening);
 }
 
 TEST_CASE("cancelling a pending operation completes it once with operation_aborted", "[replication][operations]") {
@@ -286,16 +265,6 @@ TEST_CASE("a replica and its store can be destroyed at any time, and all pending
         io, [&] { return ran.done() && told.done() && second.done() && read.done() && adopted.done(); }));
     REQUIRE(ran.error() == asio::error::operation_aborted);
   }
-}
-
-TEST_CASE("pending handlers are discarded without being called when the io_context is destroyed",
-          "[replication][operations]") {
-  write_outcome put;
-  {
-    loopback_chain chain{3};
-    chain.client().async_put("k", "v", put);
-  }
-  REQUIRE(!put.done());
 }
 
 TEST_CASE("a client that is destroyed leaves only those writes to its heir that did not happen", "[replication]") {

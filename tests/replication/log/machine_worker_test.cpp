@@ -20,9 +20,8 @@ struct database_at final : database_guard {
   position position_to_replace() override { return marker; }
   [[nodiscard]] bool refuses_snapshots() const noexcept override { return false; }
   [[nodiscard]] bool needs_recovery() const noexcept override { return false; }
-  std::string load(std::uint64_t index, snapshot_reader& in, const load_rules& /*rules*/) override {
+  void load(std::uint64_t index, snapshot_reader& in, const load_rules& /*rules*/) override {
     machine.load_snapshot(index, in);
-    return {};
   }
   void save(snapshot_writer& /*out*/, save_folder& /*folder*/) override { FAIL("it only loads"); }
   streamed_files& streams() noexcept override { return streamed; }
@@ -77,7 +76,8 @@ TEST_CASE("an error or crash at any operation fails a snapshot, also if the mach
       node.folder.power_cut();
       node.reopen();
     }
-    REQUIRE(node.folder.names().empty());
+    // Only a crash leaves the count of such crashes.
+    for (const std::string& each : node.folder.names()) REQUIRE((crashes && each == "saving"));
   }
 }
 

@@ -261,8 +261,12 @@ drawn nodes_drawn(std::uint64_t seed, const sim::run_options& options) {
   if (const std::size_t copies = swarm.nodes.front().replicas_min; copies > 1)
     lines.emplace_back("replicas_min", std::to_string(copies));
   constexpr std::array kinds{"none", "without a machine", "machine in memory", "machine on disk"};
-  for (std::size_t i = 0; i < swarm.log.size(); ++i)
-    lines.emplace_back("log of " + swarm.nodes[i].name, kinds.at(static_cast<std::size_t>(swarm.log[i].kind)));
+  for (std::size_t i = 0; i < swarm.log.size(); ++i) {
+    const sim::log_settings& log = swarm.log[i];
+    const char* const database = log.streams ? "database that streams" : "database";
+    lines.emplace_back("log of " + swarm.nodes[i].name,
+                       log.is_database ? database : kinds.at(static_cast<std::size_t>(log.kind)));
+  }
   return lines;
 }
 

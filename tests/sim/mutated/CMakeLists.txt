@@ -29,7 +29,8 @@ artillery_mutated(membership membership)
 artillery_mutated(discovery discovery)
 artillery_mutated(chain replication sim_register)
 # The worlds of nodes also run the real adapter of `disk_state_machine`.
-set(sources disk_adapter.cpp file_copy.cpp open_database.cpp owned_directory.cpp stream_table.cpp user_files.cpp)
+set(sources database_load.cpp disk_adapter.cpp file_copy.cpp open_database.cpp owned_directory.cpp stream_table.cpp
+            user_files.cpp)
 list(TRANSFORM sources PREPEND "${PROJECT_SOURCE_DIR}/src/log/io/")
 add_library(artillery_mutated_database STATIC EXCLUDE_FROM_ALL ${sources})
 target_link_libraries(artillery_mutated_database PRIVATE artillery_mutated_chain artillery_net artillery_warnings)
@@ -56,7 +57,8 @@ endforeach()
 # code that the program needs, so both are linked, and the linker takes the first definition.
 set(sources log_core.cpp append/leadership.cpp apply/adoption.cpp apply/applier.cpp apply/machine_worker.cpp
             apply/crash_watch.cpp digest/digest_check.cpp digest/witnesses.cpp files/disk_worker.cpp
-            skip/known_skips.cpp skip/skip_call.cpp skip/skip_poll.cpp transfer/donor.cpp)
+            journal/compaction.cpp skip/known_skips.cpp skip/skip_call.cpp skip/skip_poll.cpp transfer/donor.cpp
+            transfer/donor_choice.cpp)
 list(TRANSFORM sources PREPEND "${PROJECT_SOURCE_DIR}/src/log/")
 add_library(artillery_mutated_log_core OBJECT EXCLUDE_FROM_ALL ${sources})
 target_compile_definitions(artillery_mutated_log_core PUBLIC ARTILLERY_MUTANTS)

@@ -6,6 +6,7 @@
 #include <asio/bind_executor.hpp>
 #include <asio/co_spawn.hpp>
 #include <asio/experimental/awaitable_operators.hpp>
+#include <asio/strand.hpp>
 #include <asio/use_awaitable.hpp>
 #include <asio/use_future.hpp>
 #include <asio/version.hpp>
@@ -51,6 +52,10 @@ struct callback {
   void operator()(std::error_code error, const auto&... /*results*/) const { on_end(error); }
   std::function<void(std::error_code)> on_end;
 };
+
+callback never_called(std::shared_ptr<const void> owned) {
+  return {[owned = std::move(owned)](std::error_code) { FAIL_CHECK("the handler runs"); }};
+}
 
 struct allocating_callback : callback {
   using allocator_type = counting_allocator<void>;
@@ -102,13 +107,23 @@ asio::awaitable<void> own_and_await(std::shared_ptr<Subject> subject) {
   co_await subject->call(asio::use_awaitable);
 }
 
+asio::awaitable<void> note_start(bool& has_started) {
+  has_started = true;
+  co_return;
+}
+
+asio::awaitable<void> own_and_hold(std::shared_ptr<lock_holder> holder, bool& has_worked) {
+  co_await holder->lock.async_hold(note_start(has_worked), asio::use_awaitable);
+}
+
 }  // namespace
 
 TEMPLATE_LIST_TEST_CASE("a pending call behaves like that of Asio's timer", "[embedding][contract]", subjects) {
   scene at;
   std::optional<TestType> subject{std::in_place, at.context};
-  // Its header says so: the destructor of a session closes it.
-  const std::error_code after_destructor = std::is_same_v<TestType, session_end> ? std::error_code{} : aborted;
+  // Their headers say so: the destructor closes the session, and that is what these calls wait for.
+  constexpr bool has_session = std::is_same_v<TestType, session_end> || std::is_same_v<TestType, lock_lost>;
+  const std::error_code after_destructor = has_session ? std::error_code{} : aborted;
 
   SECTION("a cancellation ends it, but not within emit") {
     asio::cancellation_signal signal;
@@ -121,6 +136,22 @@ TEMPLATE_LIST_TEST_CASE("a pending call behaves like that of Asio's timer", "[em
     subject.reset();
     signal.emit(asio::cancellation_type::terminal);
     at.finish();
+  }
+  SECTION("its handler may destroy the object") {
+    asio::cancellation_signal signal;
+    subject->call(asio::bind_cancellation_slot(signal.slot(), callback{[&](std::error_code) { subject.reset(); }}));
+    signal.emit(asio::cancellation_type::terminal);
+    at.finish();
+    CHECK_FALSE(subject.has_value());
+  }
+  SECTION("a handler that is bound to a strand runs there") {
+    const asio::strand<asio::any_io_executor> own{at.context.get_executor()};
+    bool is_on_strand = false;
+    subject->call(asio::bind_executor(own, callback{[&](auto) { is_on_strand = own.running_in_this_thread(); }}));
+    at.begin();
+    subject.reset();
+    at.finish();
+    CHECK(is_on_strand);
   }
   SECTION("the destructor ends it, but not within itself") {
     subject->call(at.handler());
@@ -212,9 +243,28 @@ TEMPLATE_LIST_TEST_CASE("a pending call behaves like that of Asio's timer", "[em
   }
 }
 
+TEMPLATE_LIST_TEST_CASE("a handler on a second context outlasts the first, as with Asio's timer",
+                        "[embedding][contract]", subjects) {
+  asio::cancellation_signal signal;
+  asio::io_context other;
+  bool has_ended = false;
+  {
+    scene at;
+    std::optional<TestType> subject{std::in_place, at.context};
+    subject->call(asio::bind_cancellation_slot(
+        signal.slot(), asio::bind_executor(other, callback{[&](std::error_code) { has_ended = true; }})));
+    at.begin();
+    subject.reset();
+    at.finish();
+  }
+  other.run();
+  CHECK(has_ended);
+}
+
 TEMPLATE_LIST_TEST_CASE("the end of the context destroys a pending handler, as with Asio's timer",
                         "[embedding][contract]", subjects) {
   const bool has_begun = GENERATE(false, true);
+  asio::cancellation_signal signal;
   std::optional<scene> at{std::in_place};
   auto subject = std::make_shared<TestType>(at->context);
   const std::weak_ptr<TestType> left = subject;
@@ -222,21 +272,39 @@ TEMPLATE_LIST_TEST_CASE("the end of the context destroys a pending handler, as w
   const std::weak_ptr<bool> handler = token;
 
   SECTION("the handler owns the object") {
-    subject->call(callback{[subject](std::error_code) { FAIL_CHECK("the handler runs"); }});
+    subject->call(never_called(subject));
   }
   SECTION("a coroutine owns the object") {
     asio::co_spawn(at->context, own_and_await(subject), asio::detached);
   }
   SECTION("the object ends first, and the context never runs again") {
-    subject->call(callback{[token](std::error_code) { FAIL_CHECK("the handler runs"); }});
+    subject->call(asio::bind_cancellation_slot(signal.slot(), never_called(token)));
+  }
+  SECTION("the destructor of the handler makes another call") {
+    const auto call_again = [subject, token](const void*) { subject->call(never_called(token)); };
+    subject->call(never_called({nullptr, call_again}));
   }
   if (has_begun) at->begin();
   at->context.stop();
   subject.reset();
   token.reset();
   at.reset();
+  if constexpr (!std::is_same_v<TestType, asio_timer>) signal.emit(asio::cancellation_type::all);  // Asio forbids this
   CHECK(left.expired());
   CHECK(handler.expired());
+}
+
+// Its signature has no error code, so it is no subject of the other tests.
+TEST_CASE("the end of the context destroys a coroutine in async_hold", "[embedding][contract]") {
+  bool has_worked = false;
+  std::optional<scene> at{std::in_place};
+  auto holder = std::make_shared<lock_holder>(at->context);
+  const std::weak_ptr<lock_holder> left = holder;
+  asio::co_spawn(at->context, own_and_hold(std::move(holder), has_worked), asio::detached);
+  at->await([&] { return has_worked; });
+  for (int steps = GENERATE(range(0, 6)); steps > 0; --steps) at->context.poll_one();
+  at.reset();
+  CHECK(left.expired());
 }
 
 }  // namespace contract_test

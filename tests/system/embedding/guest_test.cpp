@@ -160,6 +160,24 @@ TEST_CASE("a node can replace one that is destroyed while the threads of its con
   }
 }
 
+TEST_CASE("the directory and the ports are free when a busy node's destructor returns", "[embedding]") {
+  const support::scratch_directory scratch;
+  host_program host{2};
+  node_config settings = host.config(1);
+  settings.directory = scratch.file("node");
+  const std::size_t sockets = open_sockets();
+  for (int start = 0; start < 40; ++start) {
+    {
+      node busy{host.context.get_executor(), settings};
+      busy.async_run(asio::detached);
+      awaited(busy.async_put("key", "", call_options{patience}, asio::use_future));
+      for (int i = 0; i < 5 * start; ++i) busy.async_put("key", "", asio::detached);
+    }
+    REQUIRE(is_free(settings.directory));
+    REQUIRE(open_sockets() == sockets);
+  }
+}
+
 TEST_CASE("the destructor of a node waits for its handler that runs on another thread", "[embedding]") {
   const support::scratch_directory scratch;
   std::promise<void> in_handler;

@@ -5,7 +5,9 @@
 #include <asio/steady_timer.hpp>
 #include <chrono>
 #include <optional>
+#include <stop_token>
 #include <string>
+#include <thread>
 #include <tuple>
 #include <utility>
 
@@ -76,6 +78,15 @@ struct beacon_run : run_of<discovery::beacon> {
     made.port = tests::own_port();
     return made;
   }
+};
+
+struct beacon_event : beacon_run {
+  explicit beacon_event(asio::io_context& context) : beacon_run{context} {
+    object.async_run(asio::detached);
+    net::run_ready(context);
+    while (object.try_next_event()) continue;
+  }
+  auto call(auto&& token) { return object.async_next_event(std::forward<decltype(token)>(token)); }
 };
 
 struct cluster_run : run_of<membership::cluster> {
@@ -191,6 +202,108 @@ struct session_end : running_node {
   replication::client_session session;
 };
 
+struct lock_holder : running_node {
+  explicit lock_holder(asio::io_context& context)
+      : running_node{context}, lock{result_of<replication::held_lock>(context, [this](auto done) {
+          host.async_acquire_lock("lock", "", done);
+        })} {}
+  replication::held_lock lock;
+};
+
+struct lock_waiter : lock_holder {
+  using lock_holder::lock_holder;
+  auto call(auto&& token) { return host.async_acquire_lock("lock", "", std::forward<decltype(token)>(token)); }
+};
+
+struct lock_lost : lock_holder {
+  using lock_holder::lock_holder;
+  auto call(auto&& token) { return lock.async_wait_lost(std::forward<decltype(token)>(token)); }
+};
+
+struct change_of_shards : running_node {
+  explicit change_of_shards(asio::io_context& context)
+      : running_node{context}, changes{result_of<chains::watch_all>(context, [this](auto done) {
+          chains::async_watch_all(chains::each_chain(host), {}, done);
+        })} {}
+  auto call(auto&& token) { return changes.async_next(std::forward<decltype(token)>(token)); }
+  chains::watch_all changes;
+};
+
+/// The node waits for a table that never forms.
+struct shards_drain {
+  explicit shards_drain(asio::io_context& context) : host{context.get_executor(), settings()} {
+    host.async_run(asio::detached);
+    REQUIRE(net::runs_until(context, [this] { return !host.status().membership.is_none(); }, 60s));
+  }
+  [[nodiscard]] node_config settings() const {
+    node_config made = lone_node(3);
+    made.directory = folder.file("node");
+    made.chains = chains::layout({.count = 2});
+    return made;
+  }
+  auto call(auto&& token) { return chains::async_drain(host, node_id{1, 2}, std::forward<decltype(token)>(token)); }
+  support::scratch_directory folder;
+  node host;
+};
+
+/// The client's node runs only within `served`, so later calls get no answer.
+struct unanswered_client {
+  explicit unanswered_client(asio::io_context& context) : client{context.get_executor(), contacts()} {
+    client.async_run(asio::detached);
+  }
+  [[nodiscard]] replication::client_config contacts() {
+    server.async_run(asio::detached);
+    result_of<replication::write_result>(of_server, [this](auto done) { server.async_put("key", "", patient, done); });
+    const replication::view chain = server.chain().value();
+    replication::client_config made;
+    made.cluster = settings.cluster;
+    made.chain = chain.chain;
+    made.replicas = {chain.replicas.at(0).at};
+    return made;
+  }
+  template <class Result, class Start>
+  Result served(asio::io_context& context, Start start) {
+    of_server.restart();
+    const std::jthread thread{[this](const std::stop_token& stop) {
+      const std::stop_callback stops{stop, [this] { of_server.stop(); }};
+      of_server.run();
+    }};
+    return result_of<Result>(context, start);
+  }
+
+  const call_options patient{1h};
+  const node_config settings = lone_node(1);
+  asio::io_context of_server;
+  node server{of_server.get_executor(), settings};
+  replication::client client;
+};
+
+struct client_write : unanswered_client {
+  using unanswered_client::unanswered_client;
+  auto call(auto&& token) { return client.async_put("key", "", patient, std::forward<decltype(token)>(token)); }
+};
+
+struct upload_end : unanswered_client {
+  explicit upload_end(asio::io_context& context)
+      : unanswered_client{context}, value{served<replication::upload>(context, [this](auto done) {
+          client.async_put_stream("large", std::nullopt, patient, done);
+        })} {}
+  auto call(auto&& token) { return value.async_finish(std::forward<decltype(token)>(token)); }
+  replication::upload value;
+};
+
+struct download_piece : upload_end {
+  explicit download_piece(asio::io_context& context) : upload_end{context} {
+    served<replication::transaction_result>(context, [this](auto done) {
+      value.async_write(std::string(std::size_t{2} << 20U, 'x'), [this, done](auto) { value.async_finish(done); });
+    });
+    pieces =
+        served<replication::download>(context, [this](auto done) { client.async_get_stream("large", patient, done); });
+  }
+  auto call(auto&& token) { return pieces.async_read(std::forward<decltype(token)>(token)); }
+  replication::download pieces;
+};
+
 struct log_entry : running_node {
   explicit log_entry(asio::io_context& context) : running_node{context} { log.async_run(asio::detached); }
   auto call(auto&& token) { return log.async_read(1, std::forward<decltype(token)>(token)); }
@@ -204,8 +317,10 @@ struct admin_run : running_node {
   admin::server server{host, {.socket = folder.file("admin.sock")}};
 };
 
-using subjects = std::tuple<asio_timer, beacon_run, cluster_run, replica_run, client_run, authority_run,
-                            shards_client_run, node_run, cluster_event, cluster_wait, topic_event, map_change,
-                            forwarded_seeds, node_read, watched_change, session_end, log_entry, admin_run>;
+using subjects =
+    std::tuple<asio_timer, beacon_run, cluster_run, replica_run, client_run, authority_run, shards_client_run, node_run,
+               cluster_event, cluster_wait, topic_event, map_change, forwarded_seeds, node_read, watched_change,
+               session_end, log_entry, admin_run, beacon_event, lock_waiter, lock_lost, change_of_shards, shards_drain,
+               client_write, upload_end, download_piece>;
 
 }  // namespace contract_test

@@ -10,6 +10,13 @@
 namespace engine_tests {
 namespace {
 
+struct folder_reader final : snapshot_reader {
+  explicit folder_reader(std::string of) : path{std::move(of)} {}
+  std::size_t read(std::span<std::byte> /*into*/) override { return 0; }
+  std::string folder() override { return path; }
+  std::string path;
+};
+
 /// Streams all files of a `file_engine`. Its writes replace a file, so one that is open stays as it was.
 struct streaming_engine : file_engine {
   struct open_file final : streamed_file {
@@ -124,7 +131,8 @@ TEST_CASE("a stream that ends early fails its snapshot with the cause, and the d
   CHECK(one.read() == "ab");
 }
 
-TEST_CASE("a load that has taken the snapshot's files is not repeated after a crash") {
+TEST_CASE("a load that has taken the snapshot's files is repeated after a crash only if it has not swapped") {
+  const bool has_swapped = GENERATE(true, false);
   node_world::storing_nodes of;
   artillery::node& host = *of.start("a", 1).node;
   {
@@ -132,13 +140,15 @@ TEST_CASE("a load that has taken the snapshot's files is not repeated after a cr
     first.write_past_trim();
     REQUIRE_FALSE(first.snapshot());
   }
-  // The files as after a crash between the swap and the end of the load. The database has changed a linked file.
+  // The files as after a crash during the load. After the swap, the database has changed a linked file. Before it, the
+  // old database is damaged, but at the same index.
   const fs::path machine = of.folder("a/chain/machine");
   fs::rename(machine / "snapshot", machine / "snapshot.unloaded");
   for (const auto& each : fs::directory_iterator{machine}) {
     if (!each.path().filename().string().starts_with("written-")) continue;
-    replace_file(each.path() / "taken", "");
-    replace_file(each.path() / "files/rows.table", "changed");
+    replace_file(each.path() / "taken", '<' + machines::id_of_directory(of.folder(has_swapped ? "db" : "a")) + '>');
+    const fs::path changed = has_swapped ? each.path() / "files" : fs::path{of.folder("db")};
+    replace_file(changed / "rows.table", text_of(changed / "rows.table") + "changed");
   }
   running_engine again{of, host, of.folder("db")};
   again.write("+");
@@ -146,16 +156,30 @@ TEST_CASE("a load that has taken the snapshot's files is not repeated after a cr
   CHECK_FALSE(fs::exists(machine / "snapshot"));
 }
 
+TEST_CASE("a load from another disk stops before the database's disk is full") {
+  const support::scratch_directory folder;
+  const small_disk disk{folder.file("disk"), "size=32m"};
+  if (disk.is_missing()) return;
+  const std::string pages(std::size_t{18} << 20U, 'x');
+  for (const std::string& each : {folder.file("snapshot"), disk.path + "/db"}) {
+    replace_file(each + "/rows.table", make_marker(each.ends_with("db") ? 3 : 7) + "\nrows");
+    replace_file(each + "/pages", pages);
+  }
+  folder_reader in{folder.file("snapshot")};
+  file_engine engine{disk.path + "/db"};
+  machines::open_database database{engine};
+  machines::load_rules rules;
+  if (GENERATE(false, true)) rules.before_taking = [](const std::string&) { FAIL_CHECK("no link is possible"); };
+  CHECK_THROWS_WITH(database.load(7, in, rules), Catch::Contains("delete its outdated database"));
+  CHECK(database.last_applied() == 3);
+  CHECK_FALSE(fs::exists(disk.path + "/db.artillery-staging"));
+}
+
 TEST_CASE("a database that cannot be identified is set aside by a snapshot, or else refused") {
   const support::scratch_directory folder;
   replace_file(folder.file("snapshot/rows.table"), make_marker(7) + "\nnew");
   replace_file(folder.file("db/rows.table"), make_marker(3) + "\nold");
-  struct folder_reader final : snapshot_reader {
-    std::size_t read(std::span<std::byte> /*into*/) override { return 0; }
-    std::string folder() override { return path; }
-    std::string path;
-  } in;
-  in.path = folder.file("snapshot");
+  folder_reader in{folder.file("snapshot")};
   const machines::load_rules unknown{.is_former_identified = false};
 
   file_engine in_place{folder.file("db"), file_engine::layout::shares_directory};
@@ -164,10 +188,12 @@ TEST_CASE("a database that cannot be identified is set aside by a snapshot, or e
 
   file_engine engine{folder.file("db")};
   machines::open_database database{engine};
-  CHECK_THAT(database.load(7, in, unknown), Catch::Contains("db.aside-1"));
+  database.load(7, in, unknown);
+  CHECK_THAT(database.take_warning(), Catch::Contains("db.aside-1"));
   CHECK(engine.rows() == "new");
   CHECK(text_of(folder.file("db.aside-1/rows.table")).ends_with("old"));
-  CHECK(database.load(7, in, {}).empty());
+  database.load(7, in, {});
+  CHECK(database.take_warning().empty());
   CHECK_FALSE(fs::exists(folder.file("db.aside-2")));
 }
 

@@ -61,6 +61,8 @@ constexpr std::array bad_only_if_new{
     "INSERT INTO child(later) VALUES (9)",
     "INSERT INTO t(rowid, x) VALUES (9223372036854775807, 7)",
     "INSERT INTO t SELECT sum(unused) FROM dbstat",
+    "INSERT INTO t SELECT count(*) FROM (SELECT 2 AS pageno) NATURAL JOIN dbstat",
+    "INSERT INTO t SELECT count(*) FROM (SELECT '' AS applied) NATURAL JOIN _log",
     "CREATE VIRTUAL TABLE pages USING dbstat",
     "EXPLAIN SELECT * FROM t",
     "ALTER TABLE t ADD y DEFAULT 0 CHECK (y > 0)",
@@ -256,6 +258,7 @@ TEST_CASE("a foreign key is checked after each statement, unless it is deferred"
 
 TEST_CASE("a transaction cannot read the columns of sqlite_master that differ between nodes") {
   database one{R"(CREATE TABLE t(x); CREATE VIEW pages AS SELECT rootpage FROM sqlite_master;
+    CREATE VIEW joined AS SELECT count(*) AS n FROM (SELECT 2 AS rootpage) NATURAL JOIN sqlite_master;
     CREATE TABLE parent(id INTEGER PRIMARY KEY); CREATE TABLE child(id REFERENCES parent ON DELETE CASCADE);
     INSERT INTO parent VALUES (1); INSERT INTO child VALUES (1);
     CREATE TRIGGER removed AFTER DELETE ON child BEGIN INSERT INTO t SELECT * FROM pages; END)"};
@@ -267,6 +270,9 @@ TEST_CASE("a transaction cannot read the columns of sqlite_master that differ be
            "CREATE TABLE u(x); INSERT INTO u SELECT rootpage FROM sqlite_master",
            "CREATE VIRTUAL TABLE f USING fts5(rootpage, content = sqlite_master); INSERT INTO f(f) VALUES ('rebuild')",
            "CREATE VIRTUAL TABLE f USING fts4(sql, content=sqlite_master); INSERT INTO t SELECT * FROM f",
+           "INSERT INTO t SELECT count(*) FROM (SELECT 2 AS rootpage) JOIN sqlite_master USING (rootpage)",
+           "INSERT INTO t SELECT n FROM joined",
+           "CREATE VIRTUAL TABLE f USING fts5(n, content = joined, content_rowid = n); SELECT * FROM f",
            "DELETE FROM parent",
            "DROP TABLE parent",
        }) {

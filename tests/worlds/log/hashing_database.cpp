@@ -90,7 +90,7 @@ void hashing_database::save(const std::filesystem::path& snapshot, replication::
   if (streams_ != 0) checks_.fail(on_, "saves a database that still streams a snapshot");
   const std::string text = text_of(content_.state(), on_.log.snapshot_padding);
   if (on_.log.resumes_applying) context.resume_applying();
-  content_.throw_if_ill();
+  content_.fail_snapshot_if_ill();
   if (on_.log.streams) return context.stream("current", std::make_unique<frozen_state>(text, streams_));
   on_.directory.entries.files.append(state_file_in(snapshot), as_bytes(text));
 }

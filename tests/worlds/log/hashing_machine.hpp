@@ -53,7 +53,7 @@ public:
     if (on_.log.uses_folder)
       write_state_folder(on_.directory.entries.files, out.folder(), std::to_string(state_.index));
     if (on_.log.resumes_applying) out.resume_applying();
-    throw_if_ill();
+    fail_snapshot_if_ill();
     out.write_text(std::string(on_.log.snapshot_padding, ' '));
   }
   void load_snapshot(std::uint64_t index, replication::snapshot_reader& in) override {
@@ -95,7 +95,7 @@ public:
     return true;
   }
   [[nodiscard]] std::uint64_t recoveries() const noexcept { return recoveries_; }
-  /// Set if an entry has ended the process: the log's files at that moment. The exception only leaves the call.
+  /// Set if a call has ended the process: the log's files at that moment. The exception only leaves the call.
   [[nodiscard]] const std::optional<simulated_files>& files_at_death() const noexcept { return files_at_death_; }
 
 private:
@@ -109,6 +109,12 @@ private:
   void throw_if_ill() const {
     if (on_.ailments.lacks_space) throw std::system_error{std::make_error_code(std::errc::no_space_on_device)};
     if (on_.ailments.throws) throw std::runtime_error{"simulated fault"};
+  }
+  void fail_snapshot_if_ill() {
+    throw_if_ill();
+    if (!on_.ailments.dies_in_snapshot) return;
+    files_at_death_.emplace(on_.directory.entries.files);
+    throw std::runtime_error{"simulated death"};
   }
   void store(const hashed_state& next) {
     sound_ = state_ = next;

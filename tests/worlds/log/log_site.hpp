@@ -103,8 +103,9 @@ struct log_ailments {
   bool throws = false;          ///< in all functions that may block
   std::uint64_t throws_at = 0;  ///< at this entry, unless it is skipped
   bool dies = false;            ///< that entry ends the process instead
-  bool diverges = false;        ///< each entry leaves a flaw
-  bool lacks_space = false;     ///< like `throws`, but with a `std::system_error`
+  bool dies_in_snapshot = false;
+  bool diverges = false;     ///< each entry leaves a flaw
+  bool lacks_space = false;  ///< like `throws`, but with a `std::system_error`
 };
 
 }  // namespace artillery::sim

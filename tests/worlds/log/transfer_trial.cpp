@@ -118,8 +118,13 @@ void transfer_trial::interrupt(machine& receiver, machine& donor, transfer_fault
       world_.run_for(outage / 2);
       users_.submit(&ended == &donor ? receiver : donor);
       world_.run_for(outage / 2);
+      const bool moves = &ended == &donor && detail::random{world_.seed_for("address of the donor")}.chance(1, 2);
+      if (moves) donor.address = static_cast<std::uint8_t>((donor.address + 1) % machine::addresses);
       cluster_.start(ended);
       if (&ended == &receiver) return;
+      // A streamed snapshot ends with its process, so nothing can be resumed.
+      if (donor.log.is_database && donor.log.streams) sent_before_ = cluster_.checks_of_log().transfers().sent();
+      if (moves) return;
       // A newer snapshot is requested before the receiver makes contact.
       receiver.process->modules().pause();
       world_.run_for(3s);

@@ -161,7 +161,7 @@ void client_driver::on_stop(std::error_code why) {
   std::vector<call> overtaken;
   inbox_.take(overtaken);
   refuse(overtaken, why);
-  ending_.give();
+  ending_.give(why);
 }
 
 void client_driver::give_up(replication::write what, duration left, detail::completion<write_signature> done,

@@ -21,7 +21,7 @@ constexpr duration session_check_interval = std::chrono::seconds{1};
 
 /// Runs a `lock_waiter` until it has ended, has left the queue, and has released a lock that its caller did not get.
 /// The next call of the session for this key begins only then. Otherwise it could return the lock that is released.
-class lock_wait final : public composed {
+class lock_wait final : public composed, public end_notice::listener {
 public:
   lock_wait(const std::shared_ptr<chain_access>& chain, const bytes& key, bytes value, const session_binding& holder,
             after_cancel what, detail::completion<object_operations::lock_signature> done)
@@ -41,8 +41,9 @@ public:
     if (newest != locks_->newest_calls.end() && newest->second.expired()) locks_->newest_calls.erase(newest);
   }
 
-  void start() {
+  void start(chain_access& chain) {
     const auto self = std::static_pointer_cast<lock_wait>(shared_from_this());
+    chain.ending().add(self);
     done_.on_cancel(self, [](lock_wait& own) {
       if (own.done_) own.undo();
     });
@@ -51,6 +52,13 @@ public:
     guard.unlock();
     if (earlier == nullptr) return on_strand([this] { begin(); });
     static_cast<lock_wait&>(*earlier).successor_ = self;
+  }
+
+  void on_chain_ended(std::error_code error) override {
+    detail::post_task(executor(), detail::task::of([this, alive = shared_from_this(), error] {
+                        waiter_.give_up(error);
+                        advance();
+                      }));
   }
 
 private:
@@ -198,7 +206,7 @@ void wait_for_lock(const std::shared_ptr<chain_access>& chain, const bytes& key,
   taking.if_absent(key).put(key, value, ends_with(holder->id()));
   if (const objection why = check_transaction(taking, chain->value_size_max())) return when_over(why.error, {});
   const auto one = narrowed(chain, key_range::only(key));
-  std::make_shared<lock_wait>(one, key, std::move(value), *holder, what, std::move(when_over))->start();
+  std::make_shared<lock_wait>(one, key, std::move(value), *holder, what, std::move(when_over))->start(*one);
 }
 
 void object_call_detail::start_wait_lock_lost(access chain, bytes key, const version& fence,

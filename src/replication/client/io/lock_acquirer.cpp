@@ -64,7 +64,7 @@ private:
     if (!done_) return;
     const time_point now = clock::now();
     const auto to = chain();
-    if (to == nullptr) decisions_.give_up(errc::not_running);
+    if (to == nullptr) decisions_.give_up(asio::error::operation_aborted);
     if (const auto next = decisions_.advance(now)) run(to, *next);
     if (const auto& how = decisions_.ended()) return end(*how);
     const auto deadline = decisions_.next_deadline();

@@ -14,7 +14,7 @@ namespace artillery::replication {
 /// Implements `held_lock::async_hold`. It shares its strand with the work, so it can cancel that safely.
 class locked_work final : public std::enable_shared_from_this<locked_work> {
 public:
-  locked_work(const asio::any_io_executor& on, std::shared_ptr<session_binding> session,
+  locked_work(const asio::any_io_executor& on, std::weak_ptr<session_binding> session,
               detail::completion<held_lock::hold_signature> done)
       : strand_{on}, session_{std::move(session)}, done_{std::move(done)} {}
 
@@ -28,7 +28,7 @@ public:
       self->loss_ = loss;
       self->cancel_work();
     };
-    held_lock::start_wait_lost(session_, key, token, grace,
+    held_lock::start_wait_lost(session_.lock(), key, token, grace,
                                {asio::bind_cancellation_slot(stop_watch_.slot(), std::move(lost)), strand_});
     const auto ended = [self = shared_from_this()](const std::exception_ptr& thrown) { self->release(thrown); };
     start_work(strand_, held_lock::work_handler{stop_work_.slot(), ended});
@@ -60,11 +60,11 @@ private:
       self->done_(fails ? std::make_exception_ptr(std::system_error{error, "releasing the lock"}) : thrown,
                   self->loss_);
     };
-    session_->close({std::move(released), strand_});
+    held_lock::start_release(session_.lock(), {std::move(released), strand_});
   }
 
   const net::strand strand_;
-  const std::shared_ptr<session_binding> session_;
+  const std::weak_ptr<session_binding> session_;  // the work may be on a context that outlives that of the session
   detail::completion<held_lock::hold_signature> done_;
   asio::cancellation_signal stop_work_;
   asio::cancellation_signal stop_watch_;
@@ -72,14 +72,15 @@ private:
   std::optional<lock_loss> loss_;
 };
 
-void held_lock::start_hold(const asio::any_io_executor& on, work_starter start,
-                           detail::completion<hold_signature> done) const {
-  if (!*this || !session_.is_open()) return done(nullptr, lock_loss{lock_loss::reason::session_ended, clock::now()});
+void held_lock::hold_initiation::begin(const asio::any_io_executor& on, work_starter start,
+                                       detail::completion<hold_signature> done) const {
+  if (holder == nullptr || fence.is_none() || !holder->is_open())
+    return done(nullptr, lock_loss{lock_loss::reason::session_ended, clock::now()});
   const asio::cancellation_slot slot = done.slot();
-  const auto work = std::make_shared<locked_work>(on, session_.binding_, std::move(done));
+  const auto work = std::make_shared<locked_work>(on, holder, std::move(done));
   detail::on_cancel(slot, work, [](locked_work& self) { self.cancel_work(); });
-  net::submit(work, [key = key_, token = token_, grace = grace_, start = std::move(start)](locked_work& self) {
-    self.start(key, token, grace, start);
+  net::submit(work, [name = name, fence = fence, grace = grace, start = std::move(start)](locked_work& self) {
+    self.start(name, fence, grace, start);
   });
 }
 

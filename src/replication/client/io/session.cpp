@@ -31,7 +31,7 @@ private:
   void opened(session_id id, time_point asked_at) {
     const auto alive = chain();
     const time_point now = clock::now();
-    if (alive == nullptr) return done_(errc::not_running, {});
+    if (alive == nullptr) return done_(asio::error::operation_aborted, {});
     if (!done_) return give_up(id, asio::error::operation_aborted);
     if (now < asked_at + time_to_live_ / 2)
       return done_({}, client_session{session_binding::keep(alive, id, time_to_live_, asked_at)});
@@ -142,7 +142,7 @@ void session_binding::let_go() {
   });
 }
 
-void session_binding::on_chain_ended() {
+void session_binding::on_chain_ended(std::error_code /*error*/) {
   detail::post_task(executor(), detail::task::of([this, alive = shared_from_this()] { end(errc::session_ended); }));
 }
 

@@ -46,7 +46,7 @@ public:
   void close(done when_closed);
   /// Stops the renewals, and leaves the session as it is.
   void let_go();
-  void on_chain_ended() override;
+  void on_chain_ended(std::error_code error) override;
 
 private:
   using closers = std::vector<done>;

@@ -105,7 +105,7 @@ private:
     const auto alive = chain();
     if (error) return fail({error, std::move(answer.outcome.refusal.text)});
     if (numbers.size() < 3 || numbers[1] <= 0) return fail({errc::malformed});
-    if (alive == nullptr || failure_) return fail({errc::not_running});
+    if (alive == nullptr || failure_) return fail({asio::error::operation_aborted});
     piece_size_ = static_cast<std::size_t>(numbers[1]);
     size_max_ = static_cast<std::uint64_t>(numbers[2]);
     session_ = session_binding::keep(alive, static_cast<session_id>(numbers[0]), upload_time_to_live, clock::now());

@@ -161,7 +161,7 @@ void object_call_detail::start_watch(access chain, key_range range, const read_o
   auto ended = [weak = std::weak_ptr{one}, range = std::move(range), where = options.where(),
                 when_over = std::move(when_over)](std::error_code error, const query_result& now) mutable {
     const auto alive = weak.lock();
-    if (error || alive == nullptr) return when_over(error ? error : make_error_code(errc::not_running), {});
+    if (error || alive == nullptr) return when_over(error ? error : asio::error::operation_aborted, {});
     when_over({}, make_watch(alive, range, now.found.as_of, where));
   };
   one->run_query(std::make_shared<query>(), strong, options,
