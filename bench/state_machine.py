@@ -27,6 +27,8 @@ def arguments() -> argparse.Namespace:
         help="of the first four groups, only the cases that match, such as '1 in flight at the head*'")
     add("--floors", action=argparse.BooleanOptionalAction, default=True,
         help="also measure the bare chains, and nodes without disks")
+    add("--on-disk", action="store_true",
+        help="in the first four groups, use a disk_state_machine that commits each group of entries")
     add("--snapshot-mib", type=positive, default=2048, help="size of the snapshot")
     add("--entries", type=positive, default=10_000_000, help="of growth")
     add("--writers", type=positive, default=64, help="entries in flight in failover, hand-over, snapshot and growth")

@@ -28,7 +28,8 @@ SLOW_LINK_SECONDS_MIN = 3  # such a link completes entries in bursts
 
 
 def members_of(given: argparse.Namespace) -> dict[str, Member]:
-    members = {name: Member(folder) for name, folder in builds(given).items()}
+    members = {name: Member(folder, variant="database") if given.on_disk else Member(folder)
+               for name, folder in builds(given).items()}
     if given.peers:
         members |= {RAFT: Member(given.programs, "raft", "single"),
                     RAFT_BATCHED: Member(given.programs, "raft", "grouped")}

@@ -20,6 +20,7 @@
 #include "artillery/chains.hpp"
 #include "artillery/node.hpp"
 #include "artillery/replication/replicated_log.hpp"
+#include "counting_database.hpp"
 #include "member_load.hpp"
 
 namespace {
@@ -76,6 +77,9 @@ public:
       : machine_{padding_mib}, node_{context_.get_executor(), std::move(config)} {
     if (has_log) log_.emplace(node_, machine_);
   }
+
+  /// Starts a log for a `disk_state_machine` in this folder.
+  void use_database(const std::string& folder) { log_.emplace(node_, database_.emplace(folder)); }
 
   /// Makes this member a candidate: it writes only while it leads, and in its term.
   void campaign() {
@@ -144,10 +148,12 @@ private:
     load_.answer({{"ready", is_ready && status.state == replication::machine_state::complete},
                   {"epoch", epochs},
                   {"place", place},
-                  {"count", machine_.last_applied()},
+                  {"count", applied()},
                   {"first", status.first},
                   {"loaded", status.snapshots_loaded}});
   }
+
+  std::uint64_t applied() { return database_ ? database_->count() : machine_.last_applied(); }
 
   void submit_paced() { submit(load_.begin_paced_writes()); }
   void submit(std::uint64_t count) {
@@ -176,7 +182,7 @@ private:
       if (!log_) peers::fail_member("a read", "only a member with a log reads");
       log_->async_barrier([this](std::error_code error, std::uint64_t /*index*/) {
         if (error) peers::fail_member("async_barrier", error.message());
-        load_.end_read(machine_.last_applied());
+        load_.end_read(applied());
         read();
       });
     }
@@ -190,6 +196,7 @@ private:
   asio::posix::stream_descriptor commands_{context_, STDIN_FILENO};
   asio::posix::stream_descriptor pace_{context_, load_.pace()};
   entry_counter machine_;
+  std::optional<peers::counting_database> database_;
   artillery::node node_;
   std::optional<replication::replicated_log> log_;
 };
@@ -200,9 +207,11 @@ int main(int count, char** words) try {
   const std::string variant = count < 5 ? "" : words[1];
   const bool has_terms = variant == "terms";
   const bool has_log = has_terms || variant.starts_with("log=");
-  if (!has_log && !variant.starts_with("puts="))
-    throw std::invalid_argument{"expected log=PADDING_MIB|terms|puts=CHAINS DIRECTORY OWN_ADDRESS ALL_ADDRESSES..."};
-  const std::size_t number = has_terms ? 0 : std::stoul(variant.substr(variant.find('=') + 1));
+  const bool has_database = variant == "database";
+  if (!has_log && !has_database && !variant.starts_with("puts="))
+    throw std::invalid_argument{
+        "expected log=PADDING_MIB|terms|database|puts=CHAINS DIRECTORY OWN_ADDRESS ALL_ADDRESSES..."};
+  const std::size_t number = has_terms || has_database ? 0 : std::stoul(variant.substr(variant.find('=') + 1));
   artillery::node_config config;
   if (!has_log && number > 1) config.chains = artillery::chains::layout({.count = number});
   config.directory = words[2];
@@ -216,6 +225,7 @@ int main(int count, char** words) try {
     std::cerr << now << " ms " << component << ": " << message << '\n';
   };
   log_member member{std::move(config), has_log, has_log ? number : 0};
+  if (has_database) member.use_database(std::string{words[2]} + "/database");
   if (has_terms) member.campaign();
   member.run();
 } catch (const std::exception& failed) {
