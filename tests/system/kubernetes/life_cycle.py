@@ -76,7 +76,7 @@ class LifeCycle(Release):
         self.lose_volume(int(min(self.voters() or FIRST_PODS).removeprefix("shop-")))
 
     def the_number_of_chains_cannot_change(self):
-        with refused("chains cannot change from"):
+        with refused("shards cannot change from"):
             self.upgrade("chains=12")
 
     def play(self):

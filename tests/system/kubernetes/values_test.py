@@ -32,8 +32,8 @@ REFUSALS = {
     "resources.limits.memory=2GB": "invalid amount of memory",
     "pod=5": "pod",
     "engine=lmdb": "rocksdb",
-    "chains=17": "17 chains with 3 copies need 4, but pods is 3",
-    "chains=6,copies=4": "6 chains with 4 copies need 4, but pods is 3",
+    "chains=17": "17 shards with 3 copies need 4, but pods is 3",
+    "chains=6,copies=4": "6 shards with 4 copies need 4, but pods is 3",
     "chains=6,pods=4,voters=5": "5 voters need as many, but pods is 4",
     "pods=5,copies=5": "one chain has as many copies as voters",
     "etcd.endpoints={https://etcd:2379}": "set etcd.tlsSecret",
@@ -41,11 +41,25 @@ REFUSALS = {
     "etcd.tlsSecret=etcd": "etcd.endpoints is empty",
     "replicasMin=3": "lower replicasMin",
     "extraArgs={--expect=5}": "which the chart sets",
+    "extraArgs={--shards=12}": "set the value shards",
+    "extraArgs={--shards}": "set the value shards",
+    "extraArgs={--shards 12}": "set the value shards",
+    "extraArgs={--chains=12}": "set the value shards",
+    "shards=0": "shards",
+    "shards=17": "17 shards with 3 copies need 4, but pods is 3",
+    "shards=17,pods=1": "but shards is 17",
+    "shards=8,memoryMax=256M": "by 128 MiB",
+    "shards=4,chains=1": "shards is 4, but its older name chains is 1",
+    "shards=1,chains=4": "shards is 1, but its older name chains is 4",
+    "memoryMax=3 GB of RAM": "memoryMax",
+    "memoryMax=0.0G": "memoryMax",
+    "resources.limits.memory=3 GiB": "invalid amount of memory",
+    "resources.limits.memory=3 Gi": "invalid amount of memory",
 }
 
 
-def render(values, name="shop"):
-    return subprocess.run([HELM, "template", name, CHART, "--set=image=artillery:test", f"--set={values}"],
+def render(values, name="shop", chart=CHART):
+    return subprocess.run([HELM, "template", name, chart, "--set=image=artillery:test", f"--set={values}"],
                           capture_output=True, text=True, check=False)
 
 
@@ -58,6 +72,23 @@ def notes(values):
                          f"--set=image=artillery:test,{values}")
 
 
+def upgrade(installed, values):
+    """Renders the chart as if the cluster had the StatefulSet `installed`. `helm template` itself finds none."""
+    with tempfile.TemporaryDirectory() as folder:
+        chart = shutil.copytree(CHART, pathlib.Path(folder, "chart"))
+        (chart / "installed.json").write_text(json.dumps(installed))
+        checks = chart / "templates/checks.yaml"
+        checks.write_text(re.sub(r':= lookup .*? }}', ':= .Files.Get "installed.json" | fromJson }}',
+                                 checks.read_text()))
+        return render(values, chart=chart)
+
+
+def stateful_set(recorded_shards, args):
+    fixed = json.dumps({"chains": str(recorded_shards)})
+    return {"metadata": {"annotations": {"artillery/fixed": fixed}},
+            "spec": {"replicas": 3, "template": {"spec": {"containers": [{"name": "agent", "args": args}]}}}}
+
+
 class Values(unittest.TestCase):
     def test_wrong_values_are_refused_with_their_cause(self):
         for values, cause in REFUSALS.items():
@@ -68,6 +99,34 @@ class Values(unittest.TestCase):
 
     def test_a_name_that_no_service_can_have_is_refused(self):
         self.assertIn("cannot name a service", render("pods=3", name="1.shop").stderr)
+
+    def test_shards_and_its_older_name_give_the_same_release(self):
+        common = "pods=6,restore=true,"
+        sharded = render(common + "shards=20").stdout
+        for text in ("- --chains=20\n", "chains = 20\n", 'HAS_TABLE, value: "yes"', 'CHAINS, value: "20"',
+                     'RESTORE_PARTS, value: "2"', 'PODS_MIN, value: "4"', r'\"chains\":\"20\"'):
+            self.assertIn(text, sharded)
+        for values in ("chains=20", "shards=20,chains=20"):
+            self.assertEqual(render(common + values).stdout, sharded)
+        self.assertIn('HAS_TABLE, value: ""', render("pods=3").stdout)
+
+    def test_an_upgrade_keeps_the_number_of_shards_that_the_agents_have(self):
+        for recorded, args in ((4, ["--chains=4"]), (1, ["--shards=4"]), (1, ["--shards", "4"])):
+            with self.subTest(args):
+                installed = stateful_set(recorded, args)
+                for values in ("shards=4", "chains=4"):
+                    self.assertEqual(upgrade(installed, values).returncode, 0)
+                self.assertIn("shards cannot change from '4' to '1'", upgrade(installed, "pods=3").stderr)
+
+    def test_sizes_are_read_as_the_agent_reads_them(self):
+        with_unit = ("3G", "3 GiB", "3GB", "3 gi", "3072 MiB", "3145728k", "3.0 G", "0.0029296875 TiB")
+        cases = [f"memoryMax={size}" for size in with_unit]
+        cases += [f"extraArgs={{--history-bytes-max={size}}}" for size in (*with_unit, "3_072M", "3221225472")]
+        cases += ["extraArgs={--state-memory-max,1.5 GiB,--history-bytes-max,1536M,--threads=2}"]
+        for values in cases:
+            with self.subTest(values):
+                self.assertIn("limit of 2Gi by 1152 MiB", render(values).stderr)
+        self.assertIn("- --memory-max=1.5 GiB\n", render("memoryMax=1.5 GiB").stdout)
 
     def test_memory_settings_that_fit_are_accepted(self):
         for values in ("memoryMax=1920M", "memoryMax=256M,chains=8,pods=4", "memoryMax=9G,resources.limits=null",

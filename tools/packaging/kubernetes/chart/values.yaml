@@ -13,7 +13,8 @@ cluster: ""
 # vote. With one chain, the pods beyond `copies` are spares.
 pods: 3
 # Number of shards, each of which is a chain. For more data than one pod holds, choose the number of pods that you expect. Fixed.
-chains: 1
+# By default, it is 1. The older name `chains` works, too.
+shards: null
 # Number of replicas of each chain.
 copies: 3
 # Number of copies that a write needs. It must be below `copies`, so that a pod can restart.
@@ -38,7 +39,7 @@ etcd:
 # memory for each replica of a shard. It can change to rocksdb, but not back.
 engine: memory
 # With the engine memory, a chain refuses writes when its keys and values have this size, such as 256M. A pod holds
-# chains * copies / pods replicas, which must fit into its memory limit. By default, the agent derives a limit for all
+# shards * copies / pods replicas, which must fit into its memory limit. By default, the agent derives a limit for all
 # its replicas from that of the pod.
 memoryMax: ""
 

@@ -48,7 +48,7 @@ restore() {
   [[ -e $upload ]] || die "$upload does not exist: copy the backup there with 'kubectl cp -c prepare'"
   [[ -z $HAS_TABLE ]] || options=("--chains=$CHAINS" "--part=$((ordinal + 1))/$RESTORE_PARTS")
   [[ -n $HAS_TABLE || ! -d $upload ]] ||
-    die "$upload is a folder, but this release has one chain: remove it and copy one file, or install with more chains"
+    die "$upload is a folder, but this release has one chain: remove it and copy one file, or install with more shards"
   artillery restore "$upload" "--dir=$volume" "${options[@]}" ||
     die "nothing was restored. Remove $upload before you copy another backup"
   rm "$restore_mark"

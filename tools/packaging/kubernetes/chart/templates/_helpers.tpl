@@ -7,6 +7,12 @@
 {{ .Values.cluster | default .Release.Name }}
 {{- end }}
 
+{{/* `chains` is the older name of `shards`. values.yaml sets neither, so that checks.yaml can see a contradiction.
+     Agents receive the number as `chains`, which older images know, too. */}}
+{{- define "artillery.shards" -}}
+{{ .Values.shards | default .Values.chains | default 1 | int }}
+{{- end }}
+
 {{- define "artillery.voters" -}}
 {{ if .Values.etcd.endpoints }}0{{ else }}{{ .Values.voters }}{{ end }}
 {{- end }}
@@ -17,26 +23,26 @@
 
 {{/* Not empty if the views are in a table: in a root chain, or in etcd. */}}
 {{- define "artillery.hasTable" -}}
-{{ if or (gt (int .Values.chains) 1) .Values.etcd.endpoints }}yes{{ end }}
+{{ if or (gt (int (include "artillery.shards" .)) 1) .Values.etcd.endpoints }}yes{{ end }}
 {{- end }}
 
 {{/* An agent holds at most 16 replicas. */}}
 {{- define "artillery.podsMin" -}}
-{{ max (include "artillery.voters" .) .Values.copies (div (add (mul .Values.chains .Values.copies) 15) 16) }}
+{{ max (include "artillery.voters" .) .Values.copies (div (add (mul (include "artillery.shards" .) .Values.copies) 15) 16) }}
 {{- end }}
 
 {{/* Empty if one pod can run the cluster. */}}
 {{- define "artillery.whyNotAlone" -}}
-{{- if gt (int .Values.chains) 16 -}}
-a pod holds at most 16 replicas, but chains is {{ .Values.chains }}
+{{- if gt (int (include "artillery.shards" .)) 16 -}}
+a pod holds at most 16 replicas, but shards is {{ include "artillery.shards" . }}
 {{- else if gt (int .Values.replicasMin) 1 -}}
 it has one copy, but replicasMin is {{ .Values.replicasMin }}
 {{- end }}
 {{- end }}
 
-{{/* The settings that the data on the volumes depends on. */}}
+{{/* The settings that the data on the volumes depends on. Installed releases store them under these names. */}}
 {{- define "artillery.fixed" -}}
-{{ dict "cluster" (include "artillery.cluster" .) "chains" (toString .Values.chains)
+{{ dict "cluster" (include "artillery.cluster" .) "chains" (include "artillery.shards" .)
         "etcd.prefix" (include "artillery.etcdPrefix" .) "engine" .Values.engine | toJson }}
 {{- end }}
 
@@ -54,8 +60,8 @@ env:
   - {name: HAS_TABLE, value: {{ include "artillery.hasTable" . | quote }}}
   - {name: GRACE_SECONDS, value: {{ int .Values.terminationGracePeriodSeconds | quote }}}
   {{- if .Values.restore }}
-  - {name: CHAINS, value: {{ quote .Values.chains }}}
-  - {name: RESTORE_PARTS, value: {{ div (add .Values.chains 15) 16 | quote }}}
+  - {name: CHAINS, value: {{ include "artillery.shards" . | quote }}}
+  - {name: RESTORE_PARTS, value: {{ div (add (include "artillery.shards" .) 15) 16 | quote }}}
   {{- end }}
   - {name: ZONES, value: {{ .Values.zones }}}
   {{- if eq .Values.zones "podLabel" }}

@@ -2,22 +2,32 @@
 {{- define "artillery.bytes" -}}
 {{- $unit := regexFind "[a-zA-Z]*$" (toString .) }}
 {{- $factors := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
-{{- if not (hasKey $factors $unit) }}
-  {{- fail (printf "invalid amount of memory '%v': expected a number with a unit such as Mi or Gi" .) }}
+{{- if or (not (hasKey $factors $unit)) (contains " " (toString .)) }}
+  {{- fail (printf "invalid amount of memory '%v': expected a quantity of Kubernetes, such as 512Mi or 3Gi" .) }}
 {{- end }}
 {{- mulf (trimSuffix $unit (toString .)) (get $factors $unit) | int64 }}
 {{- end }}
 
-{{/* Takes a list of the agent's options and a name. Returns that option's number or bytes, or 0. */}}
+{{/* Bytes of a size as the agent reads it, such as 4096, 500MB or 1.5 GiB. All units are powers of 1,024.
+     Returns 0 for other text, which the agent refuses itself. */}}
+{{- define "artillery.agentBytes" -}}
+{{- $text := upper . | replace "_" "" | nospace }}
+{{- if regexMatch `^[0-9]+(\.[0-9]+)?([KMGT]I?)?B?$` $text }}
+  {{- $unit := regexFind "[KMGT]" $text }}
+  {{- include "artillery.bytes" (print (regexFind "^[0-9.]+" $text) $unit (empty $unit | ternary "" "i")) }}
+{{- else }}0{{ end }}
+{{- end }}
+
+{{/* Takes a list of the agent's options and a name, or several as in a|b. Returns that option's number or bytes, or 0. */}}
 {{- define "artillery.option" -}}
-{{- $value := regexFind (printf "--%s[= ][0-9.]+[kKmMgGtT]?" (last .)) (join " " (first .)) | regexFind "[0-9].*" | upper }}
-{{- include "artillery.bytes" (regexReplaceAll "[KMGT]" $value "${0}i") }}
+{{- $option := regexFind (printf `(?m)^--(%s)[=\n].*` (last .)) (join "\n" (first .)) }}
+{{- include "artillery.agentBytes" (regexReplaceAll `^[-a-z]+[=\n]` $option "") }}
 {{- end }}
 
 {{/* The argument of artillery.memoryExcess for these values. */}}
 {{- define "artillery.memorySettings" -}}
 {{- $v := .Values }}
-{{- $args := concat (list "--chains" $v.chains "--copies" $v.copies) ($v.extraArgs | default list) }}
+{{- $args := concat (list "--shards" (include "artillery.shards" .) "--copies" $v.copies) ($v.extraArgs | default list) }}
 {{- if and (eq $v.engine "memory") $v.memoryMax }}
   {{- $args = concat $args (list "--memory-max" $v.memoryMax) }}
 {{- end }}
@@ -27,11 +37,11 @@
 {{/* MiB by which the explicit sizes in `args` exceed the limit in `resources`, or 0. The agent fits its defaults to
      the limit. */}}
 {{- define "artillery.memoryExcess" -}}
-{{- $set := dict }}
-{{- range $name := list "chains" "copies" "memory-max" "engine-cache" "history-bytes-max" "state-memory-max" }}
+{{- $set := dict "shards" (int64 (include "artillery.option" (list .args "shards|chains"))) }}
+{{- range $name := list "copies" "memory-max" "engine-cache" "history-bytes-max" "state-memory-max" }}
   {{- $_ := set $set $name (int64 (include "artillery.option" (list $.args $name))) }}
 {{- end }}
-{{- $replicas := max 1 (div (add (mul $set.chains (min $set.copies .pods)) .pods -1) .pods) }}
+{{- $replicas := max 1 (div (add (mul $set.shards (min $set.copies .pods)) .pods -1) .pods) }}
 {{- $perReplica := add (get $set "memory-max") (get $set "engine-cache") }}
 {{- $sizes := add (mul $replicas $perReplica) (get $set "history-bytes-max") (get $set "state-memory-max") }}
 {{- $limit := int64 (include "artillery.bytes" (((.resources).limits).memory | default 0)) }}

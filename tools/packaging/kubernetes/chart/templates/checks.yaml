@@ -6,6 +6,9 @@
 {{- if not (regexMatch "^[a-z]([-a-z0-9]{0,50}[a-z0-9])?$" .Release.Name) }}
   {{- fail (printf "the release name '%s' cannot name a service and its pods: use up to 52 small letters, digits and hyphens, and begin with a letter" .Release.Name) }}
 {{- end }}
+{{- if and $v.shards $v.chains (ne (int $v.shards) (int $v.chains)) }}
+  {{- fail (printf "shards is %v, but its older name chains is %v: set only one of them, or give both the same number" $v.shards $v.chains) }}
+{{- end }}
 {{- if and (not (include "artillery.hasTable" .)) (ne (int $v.copies) (int $v.voters)) }}
   {{- fail (printf "one chain has as many copies as voters, but copies is %v and voters is %v: set both to 3, 5 or 7" $v.copies $v.voters) }}
 {{- end }}
@@ -16,7 +19,7 @@
 {{- else if lt (int $v.pods) (int (include "artillery.voters" .)) }}
   {{- fail (printf "too few pods: %v voters need as many, but pods is %v. Raise pods, or set it to 1" $v.voters $v.pods) }}
 {{- else if lt (int $v.pods) (int (include "artillery.podsMin" .)) }}
-  {{- fail (printf "too few pods: %v chains with %v copies need %s, but pods is %v. A pod holds at most 16 replicas, and one of each chain. Raise pods, or install with fewer chains or copies" $v.chains $v.copies (include "artillery.podsMin" .) $v.pods) }}
+  {{- fail (printf "too few pods: %v shards with %v copies need %s, but pods is %v. A pod holds at most 16 replicas, and one of each shard. Raise pods, or install with fewer shards or copies" (include "artillery.shards" .) $v.copies (include "artillery.podsMin" .) $v.pods) }}
 {{- end }}
 
 {{- range $v.etcd.endpoints }}
@@ -35,7 +38,9 @@
   {{- fail (printf "replicasMin is %v and copies is %v, so each restart of a pod would stop the writes: lower replicasMin" $v.replicasMin $v.copies) }}
 {{- end }}
 {{- range $v.extraArgs }}
-  {{- if regexMatch "^--(cluster|name|socket|dir|key|bind|http|replication-port|expect|chains|copies|replicas-min|engine|memory-max|authority[-a-z]*)(=|$)" . }}
+  {{- if regexMatch "^--(shards|chains)([= ]|$)" . }}
+    {{- fail (printf "extraArgs has %s, which the chart sets: remove it, and set the value shards instead" .) }}
+  {{- else if regexMatch "^--(cluster|name|socket|dir|key|bind|http|replication-port|expect|copies|replicas-min|engine|memory-max|authority[-a-z]*)([= ]|$)" . }}
     {{- fail (printf "extraArgs has %s, which the chart sets: remove it, and see values.yaml" .) }}
   {{- else if eq . "--in-memory" }}
     {{- fail "extraArgs has --in-memory, but the chart relies on the data on the volumes: remove it" }}
@@ -45,9 +50,18 @@
 {{- /* `helm template` sees no cluster, and skips this. */}}
 {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
 {{- $fixed := include "artillery.fixed" . | fromJson }}
-{{- range $name, $was := dig "metadata" "annotations" "artillery/fixed" "{}" $installed | fromJson }}
+{{- $fixedBefore := dig "metadata" "annotations" "artillery/fixed" "{}" $installed | fromJson }}
+{{- /* The chart 0.5 accepted --shards in extraArgs, and then recorded one chain. */}}
+{{- range dig "spec" "template" "spec" "containers" list $installed }}
+  {{- if eq .name "agent" }}
+    {{- with int (include "artillery.option" (list .args "shards")) }}
+      {{- $_ := set $fixedBefore "chains" (toString .) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- range $name, $was := $fixedBefore }}
   {{- if and (hasKey $fixed $name) (ne $was (get $fixed $name)) (not (and (eq $name "engine") (eq $was "memory"))) }}
-    {{- fail (printf "%s cannot change from '%s' to '%s', since the data on the volumes depends on it: keep it, or restore a backup into a new release" $name $was (get $fixed $name)) }}
+    {{- fail (printf "%s cannot change from '%s' to '%s', since the data on the volumes depends on it: keep it, or restore a backup into a new release" (eq $name "chains" | ternary "shards" $name) $was (get $fixed $name)) }}
   {{- end }}
 {{- end }}
 

@@ -14,7 +14,7 @@ data:
     expect = 0
     key = "/etc/artillery/key"
     {{- if include "artillery.hasTable" . }}
-    chains = {{ $v.chains }}
+    chains = {{ include "artillery.shards" . }}
     {{- end }}
     {{- with $v.etcd.endpoints }}
     authority = {{ printf "etcd:%s" (join "," .) | quote }}

@@ -67,7 +67,7 @@ spec:
             - --replicas-min={{ $v.replicasMin }}
             {{- end }}
             {{- if include "artillery.hasTable" . }}
-            - --chains={{ $v.chains }}
+            - --chains={{ include "artillery.shards" . }}
             - --copies={{ $v.copies }}
             {{- end }}
             {{- if ne $v.engine "memory" }}
