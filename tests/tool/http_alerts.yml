@@ -308,6 +308,98 @@ tests:
           - {labels: 'ALERTS{alertname="ArtilleryTableSilent", alertstate="firing", severity="critical", cluster="shop"}', value: 1}
           - {labels: 'ALERTS{alertname="ArtilleryWrongTable", alertstate="firing", severity="critical", cluster="shop", node="b"}', value: 1}
 
+  # Jobs and namespaces change while the agents run. Each test lists all alerts that have fired at any time.
+  - name: merged jobs raise no alert, up to the end of their last metrics
+    interval: 1m
+    input_series:
+      - {series: 'artillery_agent_ready{job="artillery-a", instance="a", cluster="shop", node="a"}', values: 1x10 stale}
+      - {series: 'artillery_agent_ready{job="artillery-b", instance="b", cluster="shop", node="b"}', values: 1x10 stale}
+      - {series: 'artillery_agent_ready{job="artillery", instance="a", cluster="shop", node="a"}', values: _x11 1x380}
+      - {series: 'artillery_agent_ready{job="artillery", instance="b", cluster="shop", node="b"}', values: _x11 1x380}
+    promql_expr_test:
+      - expr: group by (alertname, job) (count_over_time(ALERTS{alertstate="firing"}[380m]))
+        eval_time: 380m
+        exp_samples: []
+
+  - name: new target labels raise no alert, even if Prometheus restarts and marks nothing as stale
+    interval: 1m
+    input_series:
+      - {series: 'artillery_agent_ready{job="artillery", instance="a", cluster="shop", node="a"}', values: 1x10}
+      - {series: 'artillery_agent_ready{job="artillery", namespace="live", pod="a", instance="a", cluster="shop", node="a"}', values: _x11 1x20}
+    promql_expr_test:
+      - expr: group by (alertname, job) (count_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 30m
+        exp_samples: []
+
+  - name: a job that is replaced after an overlap raises no alert
+    interval: 1m
+    input_series:
+      - {series: 'artillery_agent_ready{job="artillery-old", instance="a", cluster="shop", node="a"}', values: 1x10 stale}
+      - {series: 'artillery_agent_ready{job="artillery", instance="a", cluster="shop", node="a"}', values: 1x30}
+    promql_expr_test:
+      - expr: group by (alertname, job) (count_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 30m
+        exp_samples: []
+
+  - name: a renamed job raises no alert for an agent that left before, or that changes its address later
+    interval: 1m
+    input_series:
+      - {series: 'artillery_agent_ready{job="artillery-old", instance="a", cluster="shop", node="a"}', values: 1x10 stale}
+      - {series: 'artillery_agent_ready{job="artillery-old", instance="b", cluster="shop", node="b"}', values: 1x4 stale}
+      - {series: 'artillery_agent_ready{job="artillery", instance="a", cluster="shop", node="a"}', values: _x11 1x4 stale}
+      - {series: 'artillery_agent_ready{job="artillery", instance="a2", cluster="shop", node="a"}', values: _x16 1x20}
+    promql_expr_test:
+      - expr: group by (alertname, job) (count_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 30m
+        exp_samples: []
+
+  - name: an outage after a rename is reported for the new job only
+    interval: 1m
+    input_series:
+      - {series: 'artillery_agent_ready{job="artillery-old", instance="a", cluster="shop", node="a"}', values: 1x10 stale}
+      - {series: 'artillery_agent_ready{job="artillery", instance="a", cluster="shop", node="a"}', values: _x11 1x4 stale}
+    promql_expr_test:
+      - expr: group by (alertname, job) (count_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="ArtilleryAllAgentsDown", job="artillery"}', value: 1}
+
+  - name: an outage is reported after a rename was undone
+    interval: 1m
+    input_series:
+      - {series: 'artillery_agent_ready{job="artillery", instance="a", cluster="shop", node="a"}', values: 1x4 stale _x4 1x4 stale}
+      - {series: 'artillery_agent_ready{job="artillery-old", instance="a", cluster="shop", node="a"}', values: _x5 1x4 stale}
+    promql_expr_test:
+      - expr: group by (alertname, job) (count_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="ArtilleryAllAgentsDown", job="artillery"}', value: 1}
+
+  - name: two jobs with the same agents do not hide each other's outage
+    interval: 1m
+    input_series:
+      - {series: 'artillery_agent_ready{job="artillery", instance="a", cluster="shop", node="a"}', values: 1x10 stale}
+      - {series: 'artillery_agent_ready{job="artillery", instance="b", cluster="shop", node="b"}', values: 1x9 stale}
+      - {series: 'artillery_agent_ready{job="artillery-old", instance="a", cluster="shop", node="a"}', values: 1x9 stale}
+      - {series: 'artillery_agent_ready{job="artillery-old", instance="b", cluster="shop", node="b"}', values: 1x10 stale}
+    promql_expr_test:
+      - expr: group by (alertname, job) (count_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="ArtilleryAllAgentsDown", job="artillery"}', value: 1}
+          - {labels: '{alertname="ArtilleryAllAgentsDown", job="artillery-old"}', value: 1}
+
+  - name: a new cluster with the same names at other addresses does not hide an outage
+    interval: 1m
+    input_series:
+      - {series: 'artillery_agent_ready{job="artillery", instance="a", cluster="shop", node="a"}', values: 1x10 stale}
+      - {series: 'artillery_agent_ready{job="artillery-test", instance="a2", cluster="shop", node="a"}', values: _x11 1x20}
+    promql_expr_test:
+      - expr: group by (alertname, job) (count_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="ArtilleryAllAgentsDown", job="artillery"}', value: 1}
+
   # Clusters of one name differ in their namespace or their job.
   - name: a cluster that has lost all its targets is not hidden by others of its name
     interval: 1m

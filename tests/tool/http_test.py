@@ -218,7 +218,7 @@ def prometheus(cluster):
     dashboard = (files / "dashboard.json").read_text()
     queries = [target["expr"] for panel in json.loads(dashboard)["panels"] for target in panel["targets"]]
     groupings = re.findall(r"\b(?:by|on) \((.*?)\)", (files / "alerts.yml").read_text())
-    merging = {each for each in groupings if not each.startswith("job, namespace")}
+    merging = {each for each in groupings if not each.startswith(("job, namespace", "instance, cluster, node"))}
     selectors = re.findall(r"\b(?:artillery|process)_\w+\{.*?\}", " ".join(queries))
     merging |= {each for each in selectors if 'job="$job", namespace="$namespace", cluster="$cluster"' not in each}
     check(not merging, f"alerts and panels keep clusters of one name apart, unlike {merging}")

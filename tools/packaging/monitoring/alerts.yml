@@ -12,11 +12,21 @@ groups:
 
       - alert: ArtilleryAllAgentsDown
         # The second part finds a cluster that shares its job with others, or whose targets service discovery has removed.
+        # Its last `unless` drops a former job or namespace: one of its agents has answered later, under other labels.
+        # The job with the newest sample is never dropped. The subqueries reach further back than the six hours, to cover their step.
         expr: >
           max by (job, namespace) (up{job=~".*artillery.*"}) == 0
           or on (job, namespace)
           (max by (job, namespace, cluster) (last_over_time(artillery_agent_ready[6h]))
-          unless on (job, namespace, cluster) artillery_agent_ready)
+          unless on (job, namespace, cluster) artillery_agent_ready
+          unless on (job, namespace, cluster) (
+            max by (job, namespace, cluster) (
+              0 * last_over_time(artillery_agent_ready{instance!=""}[6h])
+              + on (instance, cluster, node) group_left max by (instance, cluster, node) (
+                timestamp(artillery_agent_ready) or max_over_time(timestamp(artillery_agent_ready)[6h5m:1m])
+              )
+            ) > max by (job, namespace, cluster) (max_over_time(timestamp(artillery_agent_ready)[6h5m:1m]))
+          ))
         for: 1m
         labels: {severity: critical}
         annotations:
