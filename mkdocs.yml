@@ -7,13 +7,14 @@ hooks: [tools/site/hooks.py]
 
 theme:
   name: mkdocs # Debian 12 lacks two scripts of the theme readthedocs
+  custom_dir: tools/site/theme
   highlightjs: false # it would be loaded from another site
   navigation_depth: 2
-extra_css: [site.css]
+extra_css: [syntax.css, site.css]
 
 markdown_extensions:
   - pymdownx.superfences # code blocks in lists
-  - pymdownx.highlight: {use_pygments: false}
+  - pymdownx.highlight # with Pygments, if it is installed
   - toc: {permalink: "#"}
 
 nav:

@@ -7,6 +7,6 @@ command_docs() {
     ./dev build quick artillery artillery_pages example_sqlite
     tools/site/reference.py write build/quick || fail "the reference pages were not generated; see above"
   fi
-  need "$packages_site"
+  need "$packages_site" "$packages_site_colours"
   tools/site/build.py build/site || fail "the site has the problems above"
 }

@@ -22,6 +22,7 @@ packages_zeromq="libzmq3-dev"
 packages_pip="python3-pip python3-setuptools python3-wheel"
 packages_pages="zsh fish mandoc"
 packages_site="mkdocs python3-pymdownx python3-yaml doxygen"
+packages_site_colours="python3-pygments" # the tests build the site without it, too
 packages_released="libcpp-httplib-dev" # for --http of release 0.3
 packages_browser="python3 chromium"
 packages_confinement="systemd libseccomp2"
@@ -249,6 +250,7 @@ command_setup() {
   need_toolchain bench
   need "$packages_clang" "$packages_format" "$packages_tidy" "$packages_script_lint" "$packages_plot" "$packages_peers" \
     "$packages_pip" "$packages_pages" "$packages_site" "$packages_debian" "$packages_clean_root" "$packages_browser" \
-    "$packages_mdns" "$packages_redis" "$packages_raft" "$packages_zeromq" "$packages_aarch64" "$packages_released"
+    "$packages_mdns" "$packages_redis" "$packages_raft" "$packages_zeromq" "$packages_aarch64" "$packages_released" \
+    "$packages_site_colours"
   say "dev: everything is installed"
 }

@@ -2,9 +2,11 @@
 
 README.md becomes the first page. The other Markdown files outside docs/, and each file or folder that a page links to,
 appear below source/. The folder include/ becomes the reference of the interface, in api/.
+A link to a header leads there if its text is a public name, and otherwise to the header's source.
 Anchors, lists and tables are treated as GitHub treats them.
 """
 
+import json
 import logging
 import os
 import pathlib
@@ -12,29 +14,37 @@ import re
 import sys
 import tempfile
 import urllib.parse
+from typing import Any
 
 from mkdocs.structure.files import File
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent))  # mkdocs loads this file by its path
 import interface
+from api_links import ApiLinks  # noqa: E402
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
+INCLUDE = ROOT / "include"
 PICTURES = (".svg", ".png", ".jpg", ".gif")
 # The first two alternatives skip code.
 LINK = re.compile(r"^ *```.*?^ *```|`[^`\n]*`|\]\((?P<target>[^)#\s]*)(?P<anchor>#[^)\s]*)?\)", re.M | re.S)
+LINK_TEXT = re.compile(r"\[([^][]*)$")
 ITEM = re.compile(r"([-*]|\d+\.) +")
+LANGUAGES = {".hpp": "cpp", ".cpp": "cpp", ".h": "c", ".c": "c", ".py": "python", ".sh": "sh", ".cmake": "cmake",
+             "CMakeLists.txt": "cmake", ".json": "json", ".yml": "yaml", ".yaml": "yaml", ".toml": "toml"}
 
 log = logging.getLogger("mkdocs.hooks")
 origins = {}  # the file or folder of each page
+searchable: set[str] = set()  # the URLs of the pages that are not listings of a file or folder
 generated = tempfile.TemporaryDirectory()  # what Doxygen writes, until mkdocs has copied it
+api = ApiLinks()
 
 
 def place_of(path):
     """Returns the place of a file or folder in the site, as a path below docs/."""
     if path == ROOT / "README.md":
         return "index.md"
-    if path == ROOT / "include":
+    if path == INCLUDE:
         return "api/index.html"
     place = path.relative_to(DOCS).as_posix() if DOCS in path.parents else f"source/{path.relative_to(ROOT).as_posix()}"
     if path.is_dir():
@@ -49,7 +59,24 @@ def text_of(path):
     if path.is_dir():
         names = sorted(each.name for each in path.iterdir() if not each.name.startswith((".", "__pycache__")))
         return title + "".join(f"- [`{name}`]({name})\n" for name in names)
-    return f"{title}``````\n{path.read_text(errors='replace')}\n``````\n"
+    if reference := api.headers.get(os.path.relpath(path, INCLUDE)):
+        title += f"[API reference of this header]({api_link(reference, place_of(path))})\n\n"
+    language = LANGUAGES.get(path.name) or LANGUAGES.get(path.suffix, "")
+    return f"{title}``````{language}\n{path.read_text(errors='replace')}\n``````\n"
+
+
+def api_link(url: str, place: str) -> str:
+    """Returns the link from the page at `place` to a URL below api/."""
+    return f"{'../' * place.count('/')}api/{url}"
+
+
+def syntax_colours() -> str:
+    """Returns the style sheet for code. Pygments is optional, so that the tests do not need it."""
+    try:
+        from pygments.formatters import HtmlFormatter
+    except ImportError:
+        return ""
+    return "\n".join(HtmlFormatter(style="default").get_token_style_defs(".highlight"))
 
 
 def linked_path(page, link):
@@ -103,8 +130,11 @@ def on_files(files, config):
         files.append(file)
 
     add("site.css", ROOT / "tools/site/site.css")
+    (colours := pathlib.Path(generated.name, "syntax.css")).write_text(syntax_colours())
+    add("syntax.css", colours)
     for problem in interface.build(ROOT, pathlib.Path(generated.name)):
         log.warning("%s", problem)
+    api.read(pathlib.Path(generated.name, "xml"))
     for path in pathlib.Path(generated.name).glob("api/**/*.*"):
         add(path.relative_to(generated.name).as_posix(), path)
     origins.clear()
@@ -133,6 +163,8 @@ def on_nav(nav, config, files):
 
 def on_page_read_source(page, config):
     path = origins[page.file.src_uri]
+    if path.suffix == ".md":
+        searchable.add(page.url)
     if not path.is_dir() and path.suffix != ".md":
         return text_of(path)
 
@@ -141,9 +173,26 @@ def on_page_read_source(page, config):
             return link[0]
         if not is_source(target):
             return "](#)"  # on_files has reported it
+        if INCLUDE in target.parents and (label := LINK_TEXT.search(link.string, 0, link.start())):
+            if url := api.url_of(label[1], target.relative_to(INCLUDE).as_posix()):
+                return f"]({api_link(url, page.file.src_uri)})"
         return f"]({os.path.relpath(DOCS / place_of(target), (DOCS / page.file.src_uri).parent)}{link['anchor'] or ''})"
 
     text = LINK.sub(moved, text_of(path))
     # In a table, GitHub shows `a \| b` without the backslash.
     text = re.sub(r"^ *\|.*", lambda row: re.sub(r"`[^`]*`", lambda code: code[0].replace("\\|", "|"), row[0]), text, flags=re.M)
     return indent_lists(text)
+
+
+def on_post_build(config: Any) -> None:
+    """Rewrites the search index as a script, because a page that is opened as a file cannot fetch JSON."""
+    index = pathlib.Path(config["site_dir"], "search/search_index.json")
+    titles, sections = {}, []
+    for entry in json.loads(index.read_text())["docs"]:
+        page, _, anchor = entry["location"].partition("#")
+        if not anchor:
+            titles[page] = entry["title"]  # this entry repeats the text of the page's sections
+        elif page in searchable:
+            sections.append({**entry, "page": titles[page]})
+    index.with_name("sections.js").write_text(f"var searchSections = {json.dumps(sections)};\n")
+    index.unlink()

@@ -14,7 +14,12 @@ set(site "docs: the site builds without warnings, and all its links work")
 add_test(NAME "${site}" COMMAND /usr/bin/python3 "${PROJECT_SOURCE_DIR}/tools/site/build.py" "${CMAKE_CURRENT_BINARY_DIR}/site")
 set(planted "docs: a public name without a comment is reported")
 add_test(NAME "${planted}" COMMAND /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/interface_test.py")
-set_tests_properties("${site}" "${planted}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120)
+set(browsed "docs: the site works from files in a browser")
+add_test(NAME "${browsed}"
+  COMMAND /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/site_test.py" "${CMAKE_CURRENT_BINARY_DIR}/site")
+set_tests_properties("${site}" "${planted}" "${browsed}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120)
+set_tests_properties("${site}" PROPERTIES FIXTURES_SETUP site)
+set_tests_properties("${browsed}" PROPERTIES FIXTURES_REQUIRED site)
 
 # The guides use keys, and two examples.
 if(NOT TARGET artillery OR NOT TARGET artillery_tls OR NOT ARTILLERY_EXAMPLES)
