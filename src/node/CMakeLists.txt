@@ -1,6 +1,6 @@
 # The core and its parts, without input and output. The simulation of whole nodes uses them, too.
 set(core_sources chain_lives.cpp chain_tags.cpp core.cpp keys_tag.cpp module_configs.cpp node_names.cpp
-  data_holders.cpp directory_check.cpp node_step.cpp root_tags.cpp types.cpp
+  data_holders.cpp directory_check.cpp node_step.cpp root_tags.cpp types.cpp zone_tag.cpp
   diagnosis/advice.cpp diagnosis/chain_health.cpp diagnosis/chain_keys.cpp diagnosis/diagnosis.cpp
   diagnosis/replica_answer.cpp diagnosis/replica_metrics.cpp diagnosis/replica_survey.cpp diagnosis/slow_machines.cpp
   diagnosis/finding_codec.cpp diagnosis/finding_survey.cpp diagnosis/findings.cpp diagnosis/node_findings.cpp

@@ -249,5 +249,17 @@ TEST_CASE("a dropped copy is available for a restart if the chain's replicas do 
   CHECK_FALSE(dropped.was_closed);
 }
 
+TEST_CASE("the rows of a shard that the cluster does not have are ignored", "[chains]") {
+  snapshot_site site;
+  table_update update;
+  update.replace_wanted(1, {}, site.rows().wanted_of(0).nodes);
+  update.replace_view(1, {}, site.first);
+  REQUIRE(site.table.write(update.finish()));
+  const table_rows rows = site.rows();
+  CHECK(rows.wanted.size() == 1);
+  CHECK(rows.views.size() == 1);
+  CHECK(rows.unreadable.empty());
+}
+
 }  // namespace
 }  // namespace artillery::chains

@@ -11,6 +11,7 @@
 #include "catch.hpp"
 #include "net/datagram/datagram_guard.hpp"
 #include "net/stream/stream_guard.hpp"
+#include "node/zone_tag.hpp"
 
 using artillery::endpoint;
 using artillery::node_config;
@@ -139,4 +140,20 @@ TEST_CASE("replicas_min must be a number of copies that the chain can have", "[n
   CHECK(config.validate().empty());
   config.replicas_min = 0;
   CHECK(config.validate() == "replicas_min is 0; 1 to 7 are allowed");
+}
+
+TEST_CASE("a near miss of the tag zone gets a warning", "[node][config]") {
+  using artillery::detail::misspelled_zone;
+  using tag = std::pair<const std::string, std::string>;
+  for (const tag& each : {tag{"Zone", "a"}, tag{"zone ", " a"}, tag{"zone", "a,rack=1"}, tag{"zone", " a"},
+                          tag{"rack", "1,zone=a"}, tag{"rack", "1 Zone = a"}}) {
+    CAPTURE(each.first, each.second);
+    CHECK_THAT(misspelled_zone({each}), Catch::Contains("zone"));
+  }
+  for (const tag& each : {tag{"zone", "us-east-1a"}, tag{"zone", "Berlin, room 2"}, tag{"timezone", "UTC"},
+                          tag{"url", "/?timezone=UTC"}, tag{" ", "="}}) {
+    CAPTURE(each.first, each.second);
+    CHECK(misspelled_zone({each}).empty());
+  }
+  CHECK(misspelled_zone({{"zone", "a"}, {"Zone", "A"}}).empty());
 }

@@ -1,6 +1,7 @@
 #include "tool/processes.hpp"
 
 #include <poll.h>
+#include <unistd.h>
 
 #include <fstream>
 #include <iterator>
@@ -40,7 +41,9 @@ std::string next_line(demo::child& process) {
 
 running_agent::running_agent(const std::vector<std::string>& words)
     // A killed agent cannot remove its temporary directory.
-    : words_{"/usr/bin/env", "TMPDIR=" + scratch_.path(), ARTILLERY_COMMAND} {
+    // A port that a test has used may go to another agent, which must not admit this one.
+    : words_{"/usr/bin/env", "TMPDIR=" + scratch_.path(), "ARTILLERY_CLUSTER=test-" + std::to_string(::getpid()),
+             ARTILLERY_COMMAND} {
   words_.insert(words_.end(), {"agent", "--no-discovery", "--socket", socket_, "-o", "jsonl"});
   words_.insert(words_.end(), words.begin(), words.end());
   start_again();

@@ -125,13 +125,13 @@ class Reload(WithAgents):
         for wrong in ("log-levl = info", "tag = a=" + "x" * 2000, "seed = " + "x" * 300, "key = missing",
                       "advertise = 0.0.0.0:1"):
             agent.file.write_text(f"on-event = true\n{wrong}\n")
-            self.assert_fails(agent.run("reload"), 1, f"nothing was changed: {agent.file}:2: ")
+            self.assert_fails(agent.run("reload"), 2, f"nothing was changed: {agent.file}:2: ")
         agent.file.write_text("on-event = true\ntag = a=" + "x" * 100)
-        self.assert_fails(agent.run("reload"), 1, "together with those of `artillery tags`")
+        self.assert_fails(agent.run("reload"), 2, "together with those of `artillery tags`")
         agent.file.unlink()
-        self.assert_fails(agent.run("reload"), 1, "No such file")
+        self.assert_fails(agent.run("reload"), 2, "No such file")
         os.mkfifo(agent.file)
-        self.assert_fails(agent.run("reload"), 1, "expected a regular file")
+        self.assert_fails(agent.run("reload"), 2, "expected a regular file")
         agent.file.unlink()
         self.assertEqual(agent.reload("tag = a=1")["applied"], [])
         self.assertEqual(agent.ask("tags")["tags"]["a"], "1")
@@ -493,6 +493,10 @@ class Input(WithAgents):
             for words in (["config", "check"], ["agent", "--no-discovery", "--socket", self.scratch / "s", "--config"]):
                 done = subprocess.run([ARTILLERY, *words, file], capture_output=True, text=True, timeout=TIMEOUT)
                 self.assert_fails(done, 2, f"{file}:")
+
+    def test_a_misspelled_zone_gets_a_warning(self):
+        agent = PipedAgent(self, "a", file='tag = "zone=a,rack=1"')
+        self.assertIn("warning: the tag 'zone' has another tag", run(ARTILLERY, "config", "check", agent.file).stderr)
 
     def test_the_name_of_a_member_cannot_control_the_terminal(self):
         agent = PipedAgent(self, "a", "--expect", "3")

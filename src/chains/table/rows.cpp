@@ -127,6 +127,21 @@ bool decode_row(const table_row& row, table_rows& into) {
   return has_format && !in.failed();
 }
 
+/// All other code takes the index of a chain to be below their number. So such a row counts as an unknown key.
+void drop_unknown_chains(table_rows& rows) {
+  const auto drop = [count = rows.cluster.count](auto& by_chain) {
+    by_chain.erase(by_chain.lower_bound(count), by_chain.end());
+  };
+  drop(rows.views);
+  drop(rows.lone_views);
+  drop(rows.restarts);
+  drop(rows.wanted);
+  for (auto& [node, each] : rows.nodes) {
+    drop(each.data_bytes);
+    drop(each.stalls);
+  }
+}
+
 bool has_node(const std::vector<replication::member>& members, const node_id& node) noexcept {
   return std::ranges::any_of(members, [&](const replication::member& each) { return each.id.node == node; });
 }
@@ -192,6 +207,7 @@ table_rows decode_rows(const std::vector<table_row>& rows, const node_id& self) 
     if (each.key == own_notice) found.notice = each.version;
     if (!decode_row(each, found)) found.unreadable = each.key;
   }
+  if (found.cluster.count != 0) drop_unknown_chains(found);
   if (!found.cluster.is_rebuilt()) return found;
   std::erase_if(found.views, [&](const auto& each) { return each.second.view.epoch < found.cluster.epoch_floor; });
   std::erase_if(found.lone_views, [&](const auto& each) { return each.second.epoch < found.cluster.epoch_floor; });

@@ -15,6 +15,7 @@
 #include "node/diagnosis/replica_metrics.hpp"
 #include "node/io/part_configs.hpp"
 #include "node/io/seeds.hpp"
+#include "node/zone_tag.hpp"
 #include "replication/interface/io/embedding.hpp"
 
 namespace artillery::detail {
@@ -104,6 +105,7 @@ void node_impl::run(done when_over) {
 void node_impl::start() {
   phase_ = phase::running;
   on_strand_.start(weak_from_this());
+  if (std::string doubt = misspelled_zone(modules_.config.tags); !doubt.empty()) warn(std::move(doubt));
   if (modules_.authority != nullptr) {
     relay_votes();
     pull_alarms();
@@ -360,10 +362,13 @@ membership::tag_map node_impl::tags() const {
 }
 
 void node_impl::set_tags(membership::tag_map tags) {
+  std::string doubt = misspelled_zone(tags);
   {
     const std::lock_guard lock{mutex_};
+    if (doubt == misspelled_zone(tags_)) doubt.clear();  // it was reported before
     tags_ = tags;
   }
+  if (!doubt.empty()) warn(std::move(doubt));
   submit(done{}, [tags = std::move(tags)](node_impl& self, done) mutable {
     if (self.modules_.replica != nullptr) self.modules_.replica->set_tags(tags);
     if (self.core_) {

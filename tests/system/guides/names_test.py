@@ -9,7 +9,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 OTHER_FLAGS = {
     "building": {"--binarysource", "--exclude-libs"},
     "etcd": {"--auto-compaction-retention", "--bump-revision", "--client-cert-auth", "--max-txn-ops"},
-    "kubernetes": {"--force-conflicts"},
+    "kubernetes": {"--force-conflicts", "--reuse-values"},
     "simulator": {"--hashes", "--jobs"},
 }
 FLAG = r"--[a-z][a-z-]*"

@@ -34,7 +34,10 @@ bool poison_trial::run_by_seed() {
     check_states();
     if (world_.now() >= disturbed_until_) end_disturbance();
     if (disturbed_ == nullptr && world_.now() < calm_at && random_.chance(holds ? 14 : 1, 16)) disturb();
-    for (machine* each : machines_) supervise(*each);
+    for (machine* each : machines_) {
+      if (world_.now() >= calm_at) each->ailments.entry_takes = {};  // a restart may have to replay many entries
+      supervise(*each);
+    }
     operate();
   }
   world_.run_for(1s);

@@ -118,7 +118,7 @@ void transfer_trial::interrupt(machine& receiver, machine& donor, transfer_fault
       world_.run_for(outage / 2);
       users_.submit(&ended == &donor ? receiver : donor);
       world_.run_for(outage / 2);
-      const bool moves = &ended == &donor && detail::random{world_.seed_for("address of the donor")}.chance(1, 2);
+      const bool moves = &ended == &donor && draws_new_address(receiver);
       if (moves) donor.address = static_cast<std::uint8_t>((donor.address + 1) % machine::addresses);
       cluster_.start(ended);
       if (&ended == &receiver) return;
@@ -142,6 +142,13 @@ void transfer_trial::interrupt(machine& receiver, machine& donor, transfer_fault
       world_.run_for(outage / 4);
       return receiver.process->modules().resume();
   }
+}
+
+/// Spares hear only from replicas. So a receiver without a replica may never learn the new address of its donor.
+bool transfer_trial::draws_new_address(const machine& receiver) const {
+  const auto is_receiver = [&](const replication::member& each) { return each.id.node == receiver.directory.id; };
+  return std::ranges::any_of(cluster_.checks().newest_view().replicas, is_receiver) &&
+         detail::random{world_.seed_for("address of the donor")}.chance(1, 2);
 }
 
 bool transfer_trial::await(const std::function<bool()>& done) {

@@ -41,6 +41,7 @@ private:
   [[nodiscard]] bool prepare(const machine& writer);
   [[nodiscard]] bool await_most(const machine& receiver);
   void interrupt(machine& receiver, machine& donor, transfer_fault fault);
+  [[nodiscard]] bool draws_new_address(const machine& receiver) const;
   bool await(const std::function<bool()>& done);
   [[nodiscard]] std::uint64_t written_on_disks() const;
 

@@ -6,6 +6,7 @@
 #include "agent/data_layout.hpp"
 #include "config/agent_file.hpp"
 #include "network/local_address.hpp"
+#include "node/zone_tag.hpp"
 #include "output/print.hpp"
 #include "output/table.hpp"
 
@@ -24,6 +25,8 @@ exit_code run(const config_check_options& options) {
                             "' is neither a numeric address nor a network interface of this host (" +
                             interface_names() + "). The agent would wait for such an interface");
   }
+  if (const std::string doubt = artillery::detail::misspelled_zone(read.tags); !doubt.empty())
+    output::print_message("warning: " + doubt);
   nlohmann::json settings = nlohmann::json::object();
   output::listing shown;
   for (const auto& [name, line] : read.config.lines) {

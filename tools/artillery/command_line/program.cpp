@@ -94,7 +94,8 @@ command parse_command_line(std::vector<std::string> words) {
   if (!words.empty() && words.front() == "bench") translate_ycsb_options(*app->get_subcommand("bench"), words);
   try {
     parse_marked(*app, words);
-  } catch (const CLI::CallForHelp&) {
+  } catch (const CLI::CallForHelp& asked) {
+    if (has_unknown_command(*app)) throw failure{exit_code::wrong_use, explain_usage_error(*app, asked)};
     throw help_requested{app->help()};
   } catch (const CLI::CallForVersion&) {
     throw help_requested{version_line()};

@@ -70,6 +70,13 @@ std::string text_with_remedy(const CLI::ParseError& error) {
   return text;
 }
 
+bool has_unknown_command(const CLI::App& program) {
+  const CLI::App* at = &program;
+  while (!at->get_subcommands().empty()) at = at->get_subcommands().front();
+  const std::vector<std::string> left = at->remaining();
+  return at->get_require_subcommand_min() > 0 && !left.empty() && !looks_like_option(left.front());
+}
+
 std::string explain_usage_error(const CLI::App& program, const CLI::ParseError& error) {
   const CLI::App* at = &program;
   std::string path;

@@ -2,6 +2,7 @@
 #include "command_line/shared_options.hpp"
 #include "control/arrival.hpp"
 #include "control/client.hpp"
+#include "control/reply.hpp"
 #include "output/event_text.hpp"
 #include "output/print.hpp"
 #include "output/table.hpp"
@@ -16,7 +17,7 @@ struct reload_options {
   bool wait = false;  ///< for an agent that does not listen yet
 };
 
-exit_code run_reload(const reload_options& options) {
+exit_code run_reload(const reload_options& options) try {
   const std::string path = options.common.socket_path();
   control::client agent = options.wait
                               ? control::connect_when_there(path, artillery::clock::now() + options.common.timeout)
@@ -25,6 +26,9 @@ exit_code run_reload(const reload_options& options) {
   reply.erase("ok");
   output::print(options.common.format, reply, output::printable(output::field_text(reply, "explanation")) + '\n');
   return exit_code::done;
+} catch (const control::refusal& refused) {
+  if (refused.word() != "invalid_configuration") throw;
+  throw failure{exit_code::wrong_use, refused.what()};
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "suggestion.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <cstddef>
 #include <numeric>
@@ -9,6 +10,10 @@
 namespace tool {
 
 namespace {
+
+/// What users of Redis, etcd, Consul and Serf type. The nearest spelling would mislead: that of `set` is `get`.
+constexpr std::array<std::pair<std::string_view, std::string_view>, 5> words_of_other_tools{
+    {{"set", "put"}, {"rm", "delete"}, {"join", "seed"}, {"retryjoin", "seed"}, {"datadir", "dir"}}};
 
 /// Removes what people write in several ways: case, dashes and underscores.
 std::string letters_of(std::string_view text) {
@@ -42,6 +47,9 @@ std::string similar_name(std::string_view word, const std::vector<std::string>& 
   constexpr std::size_t word_size_max = 64;
   constexpr std::size_t part_size_min = 3;
   const std::string given = letters_of(word.substr(0, word_size_max));
+  for (const auto& [theirs, ours] : words_of_other_tools) {
+    if (given == theirs && std::ranges::count(names, ours) != 0) return std::string{ours};
+  }
   std::string best;
   std::size_t best_distance = std::string::npos;
   for (const std::string& name : names) {

@@ -37,8 +37,8 @@ void require_ok(const nlohmann::json& reply) {
   if (text == make_error_code(artillery::errc::timed_out).message()) text += ". `artillery status` may show the cause";
   if (text.starts_with("'op' must be one of")) throw older_agent{};
   // A line end may come from the name of a member, unless the agent says that it has made the lines.
-  throw refusal{exit_for(error->at("code").get<std::string>()),
-                error->contains("has_lines") ? text : output::printable(text)};
+  const auto word = error->at("code").get<std::string>();
+  throw refusal{exit_for(word), error->contains("has_lines") ? text : output::printable(text), word};
 }
 
 }  // namespace tool::control

@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 #include <string>
+#include <utility>
 
 #include "artillery/clock.hpp"
 #include "control/protocol.hpp"
@@ -24,7 +25,13 @@ public:
 /// An error that the agent has reported. The connection can take the next request.
 class refusal : public failure {
 public:
-  using failure::failure;
+  refusal(exit_code code, const std::string& text, std::string word) : failure{code, text}, word_{std::move(word)} {}
+
+  /// Returns the error code of the reply.
+  [[nodiscard]] const std::string& word() const noexcept { return word_; }
+
+private:
+  std::string word_;
 };
 
 /// Throws a `refusal` if the reply reports an error, with the exit code for the error code.
