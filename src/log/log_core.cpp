@@ -271,15 +271,15 @@ std::optional<log_step> log_core::begin(flush_part& part, const log_context& giv
   return log_step{given, setup_, chain_, last_ticket_, part.wakes_at};
 }
 
-/// Whether new entries cannot affect the upkeep: nothing is being compared, repaired or backed up, and no pause lies
-/// ahead.
+/// Whether new entries cannot affect the upkeep: nothing is being compared, repaired or backed up, and no pause or hold
+/// lies ahead.
 bool log_core::is_steady() const {
   if (applied() < std::max(setup_.config.pause_at, log_.stored().suspects.range.last)) return false;
   const std::uint64_t last = log_.end().index;
   return works() && state() == machine_state::complete && acute_problem().empty() && !holds_files_ && applied() > 0 &&
          own_index() == last && last + 1 >= std::max(follower_.bounds().first, follower_.bounds().kept_from) &&
-         skips_.is_settled() && !repair_.download().is_active() && !peers_.is_any_comparing() &&
-         witnesses_.next_meeting() == 0;
+         skips_.is_settled() && !skips_.has_hold() && !repair_.download().is_active() && !peers_.is_any_comparing() &&
+         !witnesses_.arranges_meeting();
 }
 
 void log_core::flush(const log_context& given) {

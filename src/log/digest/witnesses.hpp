@@ -26,6 +26,10 @@ public:
   [[nodiscard]] bool counts(const machine_report& other) const noexcept;
   /// Returns the next index at which a new copy has asked all nodes to hash; 0 if there is none.
   [[nodiscard]] std::uint64_t next_meeting() const noexcept { return next_meeting_; }
+  /// Whether a meeting lies ahead, or the proposal of another one depends on the next entries.
+  [[nodiscard]] bool arranges_meeting() const noexcept {
+    return next_meeting_ != 0 || (proposed_ != 0 && proposals_left_ != 0);
+  }
   void describe(machine_report& into) const noexcept;
 
 private:

@@ -38,6 +38,7 @@ public:
   [[nodiscard]] std::uint64_t waits_at() const noexcept;
   /// Returns why a state machine that has `applied` waits for a skip, or an empty text.
   [[nodiscard]] std::string explain_wait(std::uint64_t applied) const;
+  [[nodiscard]] bool has_hold() const noexcept { return chain_ && chain_->held != 0; }
   /// Whether the record has all news.
   [[nodiscard]] bool is_settled() const noexcept { return !writing_ && (!recorded_ || chain_ == recorded_); }
   /// Whether another node's report shows that the chain has news. Only replicas get them by commits.

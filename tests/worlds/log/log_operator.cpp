@@ -65,6 +65,7 @@ bool follow_advice_of_logs(node_cluster& cluster, const std::vector<machine*>& m
     const bool has_ended = log_at(*each) == nullptr || log_at(*each)->core().ending();
     const bool moves_away = log_advises(each, "subdirectory 'chain/machine' away");
     const bool is_outvoted = log_advises(each, "machine/diverged");
+    const bool is_unidentified = log_advises(each, "move the database away, and start");
     const bool is_refused = has_copy && log_status_at(each).state == replication::machine_state::failed;
     // A wrong donor with another digest version reports nothing, but its receivers are refused.
     const bool is_suspect = kept_flaw != UINT64_MAX && !differing_versions.empty() &&
@@ -90,7 +91,7 @@ bool follow_advice_of_logs(node_cluster& cluster, const std::vector<machine*>& m
     } else if (is_outvoted && !has_copy) {
       kept.files.remove("diverged");
       kept.is_outvoted = false;
-    } else if (is_outvoted || is_wrong) {
+    } else if (is_outvoted || is_wrong || is_unidentified) {
       cluster.note("machines_emptied", *each);
       kept.written = kept.synced = {};
       if (is_wrong) kept.files.remove("snapshot");

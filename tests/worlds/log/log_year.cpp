@@ -244,7 +244,8 @@ void log_year::settle(const std::function<void()>& await_chain) {
       if (digests_.applies()) return digests_.run();
       return has_damage_ && random_.chance(1, 4) ? lose_all_states() : check_first_comparison();
     }
-    if (node_operator{world_, cluster_}.keep_one_chain() || follow_advice_of_logs(cluster_, machines_, renew_snapshot))
+    node_operator person{world_, cluster_};
+    if (person.keep_one_chain() || person.choose_side() || follow_advice_of_logs(cluster_, machines_, renew_snapshot))
       await_chain();
     if (!cluster_.checks().violations().empty()) return;
     if (round > 2 && has_lost_all_copies()) {

@@ -92,8 +92,8 @@ bool node_operator::follow_advice(bool are_all_up) {
   } else if (const auto astray = saying("restart this node"); !astray.empty()) {
     for (machine* each : astray) cluster_.kill(*each, false);
     for (machine* each : astray) cluster_.start(*each);
-  } else if (const auto stopped = saying("So this node serves nothing"); !stopped.empty()) {
-    choose_side(stopped);
+  } else if (choose_side()) {
+    return true;
   } else if (const auto foreign = saying("belongs to another chain"); !foreign.empty()) {
     empty_directories(foreign);
   } else if (const auto unused = saying("start this node with an empty directory"); !unused.empty()) {
@@ -147,6 +147,12 @@ bool node_operator::recover(const std::string& step, bool must_succeed) {
   });
   if (!is_done && must_succeed) cluster_.checks().fail("all nodes refuse the recovery that they advise: " + advice);
   return true;
+}
+
+bool node_operator::choose_side() {
+  const std::vector<machine*> stopped = saying("So this node serves nothing");
+  if (!stopped.empty()) choose_side(stopped);
+  return !stopped.empty();
 }
 
 /// Keeps either side. The nodes of the other one that cannot set their writes aside need empty directories.

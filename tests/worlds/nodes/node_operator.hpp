@@ -18,6 +18,8 @@ public:
   bool follow_advice(bool are_all_up);
   /// The same, only for the advice on two chains that both serve.
   bool keep_one_chain();
+  /// Returns false if no recovery has stopped a node that has other writes.
+  bool choose_side();
   /// The same, only for the advice to a restored node beside a chain.
   bool discard_unused_backups();
   /// The same, only for the advice on a voter that is lost or missing.
