@@ -411,7 +411,7 @@ void log_core::tend_skips(const log_step& step) {
   const std::uint64_t after_snapshot = repair_.download().continues_at();
   ending_ = skips_.flush(applier_, after_snapshot == 0 ? 0 : after_snapshot - 1, log_, step);
   if (follower_.checked_in() != 0) applier_.end_backlog(follower_.newest());
-  entry_limits limits{skips_.entries(), skips_.waits_at(), peers_.newest_applied()};
+  entry_limits limits{skips_.entries(), skips_.waits_at(), peers_.newest_applied(own_)};
   // A backup needs a sound state, so the entry is not retried meanwhile.
   if (holds_files_ && is_poisoned() && !std::ranges::binary_search(limits.skipped, applier_.stopped_at()))
     limits.waits_at = std::min(limits.waits_at, applier_.stopped_at());

@@ -179,9 +179,11 @@ bool peer_reports::can_any_apply() const {
   return std::ranges::any_of(peers_, [](const auto& each) { return each.second.report.can_apply; });
 }
 
-std::uint64_t peer_reports::newest_applied() const {
+std::uint64_t peer_reports::newest_applied(const machine_report& own) const {
   std::uint64_t newest = 0;
-  for (const auto& [node, each] : peers_) newest = std::max(newest, each.report.applied);
+  for (const auto& [node, each] : peers_) {
+    if (each.report.skip_mark() == own.skip_mark()) newest = std::max(newest, each.report.applied);
+  }
   return newest;
 }
 

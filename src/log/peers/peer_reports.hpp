@@ -39,8 +39,9 @@ public:
   [[nodiscard]] std::size_t complete_others(const chain_facts& chain) const { return complete_copies({}, chain); }
   /// Whether the machine of any other node would apply a new entry.
   [[nodiscard]] bool can_any_apply() const;
-  /// Returns the newest entry that the machine of another node has applied.
-  [[nodiscard]] std::uint64_t newest_applied() const;
+  /// Returns the newest entry that the machine of another node has applied. L14: one with other skips does not count,
+  /// since it may only have skipped the entry at which this node has stopped.
+  [[nodiscard]] std::uint64_t newest_applied(const machine_report& own) const;
   /// Whether any other node waits for a digest.
   [[nodiscard]] bool is_any_comparing() const;
   /// Returns the complete replica that commits first, or null.
