@@ -139,6 +139,8 @@ private:
     timer_.cancel();
     result_.token_ = how.token;
     if (how.token.is_none()) close_session({});
+    // The handler may run on another context, after that of the session has ended.
+    if (how.error == asio::error::operation_aborted) result_.session_ = {};
     complete(how.error);
   }
 
