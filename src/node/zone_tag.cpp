@@ -3,20 +3,18 @@
 #include <algorithm>
 #include <string_view>
 
-#include "artillery/chains/types.hpp"
-
 namespace artillery::detail {
 
 namespace {
 
+constexpr std::string_view zone_key = "zone";
 constexpr std::string_view blanks = " \t";
 
 bool is_zone_in_any_form(std::string_view key) {
   key.remove_prefix(std::min(key.find_first_not_of(blanks), key.size()));
   key = key.substr(0, key.find_last_not_of(blanks) + 1);
   constexpr char lower_case_bit = 0x20;
-  return std::ranges::equal(key, chains::zone_tag,
-                            [](char given, char own) { return (given | lower_case_bit) == own; });
+  return std::ranges::equal(key, zone_key, [](char given, char own) { return (given | lower_case_bit) == own; });
 }
 
 /// Whether the value continues with another tag, as in `rack=1,zone=a`, and that is the zone.
@@ -31,7 +29,7 @@ bool hides_zone(std::string_view value) {
 }  // namespace
 
 std::string misspelled_zone(const membership::tag_map& tags) {
-  const auto zone = tags.find(std::string{chains::zone_tag});
+  const auto zone = tags.find(std::string{zone_key});
   if (zone != tags.end()) {
     const std::string& name = zone->second;
     if (name.contains('=')) return "the tag 'zone' has another tag in its value. Give each tag separately";
