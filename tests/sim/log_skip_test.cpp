@@ -268,7 +268,7 @@ TEST_CASE("L6: a node that needs a snapshot does not keep ending the processes o
     scene.cluster.start(scene.at(3));
     const std::uint64_t starts = scene.cluster.count_of("starts");
     restart_dying(scene, 60s);
-    if (scene.cluster.count_of("starts") > starts + 3 * 3) return false;
+    if (scene.cluster.count_of("starts") > starts + 9) return false;  // three at each donor
     CHECK_THAT(scene.status(0).problem, Catch::Contains("keeps ending while its state machine writes a snapshot"));
     scene.write(0, 1);
     scene.at(0).ailments = {};

@@ -27,7 +27,7 @@ public:
   void apply(std::span<const artillery::replication::committed_entry> entries, std::string_view marker,
              std::vector<artillery::bytes>& results) override {
     marker_ = marker;
-    if (!commits_.seekp(0).write(marker.data(), std::ssize(marker)).flush()) fail_member("apply", "it cannot write");
+    if (!(commits_.seekp(0) << marker).flush()) fail_member("apply", "it cannot write");
     count_ += entries.size();
     results.resize(entries.size());
   }
