@@ -16,6 +16,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <stdexcept>
 #include <string>
@@ -34,6 +35,8 @@ inline std::string make_entry(const std::string& sql,
 constexpr std::int64_t max_steps = 100'000'000;  // of SQLite's virtual machine
 constexpr std::int64_t max_bytes = 256 << 20;    // each for memory, for a temporary file, and for rows
 constexpr int max_value_bytes = 16 << 20;
+// Indexes and small blocks of memory cannot be counted equally. Only a trial limits them, since it runs at one node.
+constexpr std::int64_t max_trial_disk_bytes = 1 << 30;
 
 using table_names = std::set<std::string, std::less<>>;
 
@@ -47,6 +50,7 @@ struct transaction_state {
   bool add_row_bytes(std::int64_t size) { return require((row_bytes += size) <= max_bytes, "too much data"); }
 
   bool is_limited = false;
+  std::optional<std::int64_t> trial_disk_bytes{};  // that files may still grow by; only a trial has it
   std::uint64_t time = 0;
   const table_names* tables_with_highest_rowid = nullptr;
   std::int64_t steps = 0, memory = 0, row_bytes = 0;
@@ -59,11 +63,11 @@ struct transaction_state {
 };
 inline thread_local transaction_state running;
 
-/// Allocates for SQLite, with the size in front of the block. Small blocks do not count, since they include the cache.
+/// Allocates for SQLite, with the size in front of the block. Small blocks include the cache: only a trial counts them.
 struct limited_heap {
   static std::int64_t* header(void* block) { return block ? static_cast<std::int64_t*>(block) - 1 : nullptr; }
   static int size_of(void* block) { return block ? static_cast<int>(*header(block)) : 0; }
-  static int counted(int size) { return size < (128 << 10) ? 0 : size; }
+  static int counted(int size) { return size < (128 << 10) && !running.trial_disk_bytes ? 0 : size; }
   static void* resize(void* block, int size) {
     const std::int64_t memory = running.memory + counted(size) - counted(size_of(block));
     if (!running.require(memory <= max_bytes, "too much memory")) return nullptr;
@@ -82,14 +86,18 @@ struct limited_heap {
   }
 };
 
-/// Limits a temporary file, and records failed reads and writes. A result code does not always show those: for example,
-/// SQLITE_FULL stands for both a full disk and an exhausted AUTOINCREMENT.
+/// Limits the growth of a file, and records failed reads and writes. A result code does not always show those: for
+/// example, SQLITE_FULL stands for both a full disk and an exhausted AUTOINCREMENT.
 struct watched_file : sqlite3_io_methods {
   watched_file(const sqlite3_io_methods* base, bool limited)
       : sqlite3_io_methods{*base}, real{base}, is_limited{limited} {
     xRead = [](sqlite3_file* file, auto... rest) { return record(of(file).real->xRead(file, rest...)); };
     xWrite = [](sqlite3_file* file, const void* data, int size, sqlite3_int64 offset) {
       running.require(!of(file).is_limited || offset + size <= max_bytes, "too much temporary data");
+      if (sqlite3_int64 end = 0; running.trial_disk_bytes && of(file).real->xFileSize(file, &end) == SQLITE_OK) {
+        *running.trial_disk_bytes -= std::max(offset + size - end, 0LL);
+        if (!running.require(*running.trial_disk_bytes >= 0, "too much disk space")) return SQLITE_FULL;
+      }
       return record(of(file).real->xWrite(file, data, size, offset));
     };
   }
@@ -301,7 +309,8 @@ public:
   }
   ~user_connection() { running = {}; }
 
-  std::string run_limited(const std::string& entry, authorizer rules, const table_names* with_highest_rowid = {}) {
+  std::string run_limited(const std::string& entry, authorizer rules, const table_names* with_highest_rowid = {},
+                          std::optional<std::int64_t> trial_disk_bytes = {}) {
     for (const int option : {SQLITE_DBCONFIG_ENABLE_FKEY, SQLITE_DBCONFIG_DEFENSIVE})
       check(sqlite3_db_config(db_, option, 1, nullptr));
     for (const char* name : {"dbstat", "sqlite_dbpage", "sqlite_stmt", "bytecode", "tables_used"})
@@ -316,7 +325,10 @@ public:
     };
     sqlite3_progress_handler(db_, 100, must_stop, nullptr);
     sqlite3_commit_hook(db_, must_stop, nullptr);  // FTS5 writes during COMMIT
-    running = {.is_limited = true, .tables_with_highest_rowid = with_highest_rowid, .marker_page = marker_page};
+    running = {.is_limited = true,
+               .trial_disk_bytes = trial_disk_bytes,
+               .tables_with_highest_rowid = with_highest_rowid,
+               .marker_page = marker_page};
     std::from_chars(entry.data() + time_prefix.size(), entry.data() + entry.size(), running.time);
     return run(entry, rules);
   }

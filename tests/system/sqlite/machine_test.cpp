@@ -384,6 +384,29 @@ TEST_CASE("a transaction that exceeds a limit is refused, and leaves nothing beh
   CHECK(one.run("INSERT INTO t VALUES (zeroblob(16e6)); SELECT length(x) FROM t WHERE rowid > 1000") == "ok 16000000;");
 }
 
+TEST_CASE("a trial refuses what only its indexes or small blocks of memory make too large") {
+  database one;
+  REQUIRE(one.run("CREATE TABLE t(x); CREATE INDEX i ON t(zeroblob(8000000 + x))") == "ok ");
+  CHECK_THROWS_WITH(one.machine.try_out(stamped("INSERT INTO t SELECT n FROM " + numbers("1000"))),
+                    "too much disk space");
+  CHECK(std::filesystem::file_size(one.folder.file("data-wal")) == 0);
+
+  std::string row = "SELECT 0";
+  for (int i = 0; i < 1500; ++i) row += ", zeroblob(1e5) || " + std::to_string(i);
+  const std::string small_blocks = row + " WHERE 1 UNION ALL " + row;
+  CHECK_THROWS_WITH(one.machine.try_out(stamped(small_blocks)), "too much memory");
+  CHECK_THROWS_WITH(one.machine.query(small_blocks), "too much memory");
+}
+
+TEST_CASE("a trial stores nothing") {
+  database one;
+  REQUIRE(one.run("CREATE TABLE t(x); INSERT INTO t VALUES (1)") == "ok ");
+  const std::string marker = connection{one.folder.file("data")}.run("SELECT * FROM _log");
+  one.machine.try_out(stamped("INSERT INTO t VALUES (2)"));
+  CHECK(connection{one.folder.file("data")}.run("SELECT * FROM _log") == marker);
+  CHECK(one.run("SELECT * FROM t") == "ok 1;");
+}
+
 TEST_CASE("the limits count the same in databases with equal rows and different pages") {
   const std::string rows =
       std::string{shop} + "; INSERT INTO orders(note) SELECT 'tea ' || hex(n) FROM " + numbers("5000");
