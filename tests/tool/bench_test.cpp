@@ -1,3 +1,7 @@
+#include <linux/magic.h>
+#include <sys/statfs.h>
+#include <unistd.h>
+
 #include <chrono>
 #include <csignal>
 #include <fstream>
@@ -126,6 +130,24 @@ TEST_CASE("a benchmark whose chain stops reports what it has measured, and which
   CHECK(ended.code == 1);
   CHECK_THAT(ended.err, Catch::Contains("did not complete an operation within 2s") && Catch::Contains("/9 may remain"));
   CHECK(nlohmann::json::parse(ended.out).at("parts").at(0).at("operations").back().at("count") > 400);
+}
+
+TEST_CASE("a benchmark warns if the agent's data is on a tmpfs, and so does its report", "[tool][bench]") {
+  struct statfs about{};
+  if (::statfs("/dev/shm", &about) != 0 || about.f_type != TMPFS_MAGIC || ::access("/dev/shm", W_OK) != 0) {
+    WARN("skipped: this machine has no writable tmpfs at /dev/shm");
+    return;
+  }
+  const support::scratch_directory in_memory{"/dev/shm"};
+  const running_agent agent{{"--dir", in_memory.file("data")}};
+  REQUIRE(agent.command({"status", "--wait"}).code == 0);
+  const finished ended = agent.command({"bench", "--objects=1", "--clients=1", "--operations=1", "-o", "json"});
+  REQUIRE(ended.code == 0);
+  CHECK_THAT(ended.err, Catch::Contains("warning: the agent's data is on a tmpfs"));
+  CHECK_THAT(ended.out, !Catch::Contains("after fsync"));
+  const std::string file = agent.scratch().file("result.json");
+  std::ofstream{file} << ended.out;
+  CHECK_THAT(run_command(agent.scratch(), {"bench", "report", file}).err, Catch::Contains("no write was durable"));
 }
 
 TEST_CASE("a benchmark that cannot run says why", "[tool][bench]") {

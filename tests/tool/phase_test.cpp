@@ -11,6 +11,7 @@
 #include "bench/cli/result_rows.hpp"
 #include "bench/cli/summary.hpp"
 #include "bench/cli/ycsb_summary.hpp"
+#include "bench/replica_disks.hpp"
 #include "catch.hpp"
 
 // Tests the scheduling and the measurements of `artillery bench` in simulated time.
@@ -204,6 +205,56 @@ TEST_CASE("the results state the weaker of the states before and after the measu
   unanswered.survey_problem = "no agent listens";
   unanswered.apply_surveys(three, three);
   CHECK(row_with(unanswered).guarantees.starts_with("Unknown, since the system did not answer."));
+}
+
+TEST_CASE("a heading has no number of replicas if that was unknown during the measurement", "[bench]") {
+  const system_description before{
+      .name = "model", .version = "1", .guarantees = "Three.", .replicas = 3, .is_durable = true, .chains = 4};
+  const auto text_after = [&before](std::uint64_t changes, const char* problem) {
+    figures found = simulated_system{}.run({100, 1s});
+    found.survey_problem = problem;
+    system_description after = before;
+    after.changes = changes;
+    found.apply_surveys(before, after);
+    return summary_text(summary_of({}, outcome_with(found)));
+  };
+  CHECK_THAT(text_after(0, ""), Catch::Contains(": 4 shards of 3 on disk\n"));
+  CHECK_THAT(text_after(2, ""), Catch::Contains(": 4 shards with an unknown number of replicas\n"));
+  CHECK_THAT(text_after(0, "no agent listens"), Catch::Contains(": 4 shards with an unknown number of replicas\n"));
+}
+
+TEST_CASE("only replicas that have reported a log count as calling fsync", "[bench]") {
+  replica_disks disks;
+  system_description system{.name = "model", .version = "1", .guarantees = {}, .replicas = 2};
+  const auto words_for = [&](const std::vector<replica_disks::chain>& chains) {
+    return disks.describe(chains, system);
+  };
+  const replica_disks::chain on_disk{"a", "b"};
+  const replica_disks::chain mixed{"a", "memory"};
+  const replica_disks::chain partly_silent{"a", "silent"};
+  CHECK(words_for({on_disk}) == ", and it is unknown how many call fsync");
+
+  const std::string of_one_chain = R"({"figures": [
+      {"id": "a", "disk_bytes": 9}, {"id": "b", "disk_bytes": 9}, {"id": "memory", "disk_bytes": 0},
+      {"id": "silent"}]})";
+  const std::string of_shards = R"({"figures": [{"id": "memory", "disk_bytes": 9}], "chains": {"nodes": [
+      {"id": "a", "answered": true, "disk_bytes": 9}, {"id": "b", "answered": true, "disk_bytes": 9},
+      {"id": "memory", "answered": true, "disk_bytes": 0}, {"id": "silent", "answered": false, "disk_bytes": 0}]}})";
+  disks.add_survey(nlohmann::json::parse(GENERATE(true, false) ? of_one_chain : of_shards));
+  disks.add_survey(nlohmann::json::parse(R"({"figures": [{"id": "b"}]})"));  // a late answer changes nothing
+  CHECK(words_for({on_disk}) == " after fsync");
+  CHECK(system.is_durable);
+  CHECK(words_for({mixed}) == ", after fsync by 1 of them and from memory by the rest");
+  CHECK_FALSE(system.is_durable);
+  CHECK(system.synced_replicas == 1U);
+  CHECK_THAT(words_for({on_disk, mixed}), Catch::Contains("by at least 1 of them and from memory"));
+  CHECK_THAT(words_for({partly_silent}), Catch::Contains("by at least 1 of them") && Catch::Contains("unknown"));
+  CHECK_FALSE(system.is_durable);
+  CHECK_FALSE(system.synced_replicas.has_value());
+
+  system.memory_file_system = "tmpfs";
+  CHECK_THAT(words_for({on_disk}), Catch::Contains("on a tmpfs") && !Catch::Contains("after fsync"));
+  CHECK_FALSE(system.is_durable);
 }
 
 TEST_CASE("a late timer is reported as the load generator's delay", "[bench]") {

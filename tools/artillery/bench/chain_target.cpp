@@ -119,10 +119,12 @@ public:
   [[nodiscard]] system_description describe() const override {
     if (at_.many) return describe(at_.state);
     const std::size_t replicas = view_.replicas.size();
-    return describe({replicas, replicas, view_.storage != replication::storage_mode::memory, view_.epoch});
+    replica_disks::chain nodes;
+    for (const replication::member& each : view_.replicas) nodes.push_back(artillery::to_string(each.id.node));
+    return describe({replicas, replicas, view_.storage != replication::storage_mode::memory, view_.epoch, {nodes}});
   }
 
-  [[nodiscard]] system_description survey() const override { return describe(at_.ask_state()); }
+  [[nodiscard]] system_description survey() const override { return describe(at_.ask_state(disks_)); }
   [[nodiscard]] target_limits limits() const override { return at_.limits; }
 
   bool refresh() override {
@@ -151,20 +153,24 @@ private:
     if (state.replicas != state.replicas_most) writers = "all replicas of their chain, at least " + count + ',';
     const std::string level = to_text(common_.level);
     const std::string place{read_place_names.at(static_cast<std::size_t>(common_.read_at))};
-    return {.name = "artillery",
-            .version = at_.version,
-            .guarantees = "Writes are acknowledged by " + writers +
-                          (state.is_durable ? " after fsync" : " from memory") + ". Reads are " +
-                          (level == "strong" ? "linearizable" : level) +
-                          (common_.read_at == read_place::any ? ", at any replica." : ", at the " + place + '.') +
-                          (at_.many ? " Chains: " + std::to_string(at_.many->count) + '.' : "") +
-                          (options_.keys ? " Traffic is encrypted." : ""),
-            .replicas = state.replicas,
-            .is_durable = state.is_durable,
-            .epoch = at_.many ? 0 : state.epoch_sum,
-            .chains = at_.many ? at_.many->count : 0,
-            .changes = state.epoch_sum,
-            .may_miss = level != "strong"};
+    system_description system{.name = "artillery",
+                              .version = at_.version,
+                              .guarantees = {},
+                              .replicas = state.replicas,
+                              .epoch = at_.many ? 0 : state.epoch_sum,
+                              .chains = at_.many ? at_.many->count : 0,
+                              .changes = state.epoch_sum,
+                              .may_miss = level != "strong",
+                              .synced_replicas = 0,
+                              .memory_file_system = at_.memory_file_system};
+    const std::string storage = state.is_durable ? disks_.describe(state.holders, system) : " from memory";
+    if (writers.ends_with(',') && storage.starts_with(',')) writers.pop_back();
+    system.guarantees = "Writes are acknowledged by " + writers + storage + ". Reads are " +
+                        (level == "strong" ? "linearizable" : level) +
+                        (common_.read_at == read_place::any ? ", at any replica." : ", at the " + place + '.') +
+                        (at_.many ? " Chains: " + std::to_string(at_.many->count) + '.' : "") +
+                        (options_.keys ? " Traffic is encrypted." : "");
+    return system;
   }
 
   template <class Native>
@@ -194,6 +200,7 @@ private:
 
   asio::io_context& io_;
   chain_location at_;
+  mutable replica_disks disks_ = at_.disks;  // surveys update it, between the phases
   replication::client_options options_;
   chain_requests common_;
   std::deque<replication::client> clients_of_one_;

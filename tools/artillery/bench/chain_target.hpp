@@ -4,11 +4,13 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "artillery/chains.hpp"
 #include "artillery/replication.hpp"
 #include "bench/client.hpp"
 #include "bench/options.hpp"
+#include "bench/replica_disks.hpp"
 
 namespace tool::bench {
 
@@ -16,8 +18,9 @@ namespace tool::bench {
 struct chain_state {
   std::size_t replicas = 0;  ///< with many chains, the fewest
   std::size_t replicas_most = 0;
-  bool is_durable = false;
+  bool is_durable = false;  ///< whether the replicas that have a disk wait for it
   std::uint64_t epoch_sum = 0;
+  std::vector<replica_disks::chain> holders{};  ///< of each chain
 };
 
 /// What the clients of an artillery cluster connect to.
@@ -26,7 +29,10 @@ struct chain_location {
   std::optional<artillery::chains::client_config> many;  ///< takes the place of `chain`
   std::string version;                                   ///< of the agent
   chain_state state;
-  std::function<chain_state()> ask_state;  ///< blocks; throws `failure`
+  replica_disks disks;
+  std::string memory_file_system;  ///< see `system_description`
+  /// Also updates the disks. It blocks, and throws `failure`.
+  std::function<chain_state(replica_disks&)> ask_state;
   target_limits limits;
 };
 

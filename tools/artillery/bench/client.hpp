@@ -67,6 +67,9 @@ struct system_description {
   std::uint64_t changes = 0;       ///< differs between two surveys if a chain has changed, even if it is whole again
   std::uint64_t evicted_keys = 0;  ///< of any client, since the run began
   bool may_miss = false;           ///< whether a read may find no record although its write was acknowledged
+  std::optional<std::size_t> synced_replicas{};  ///< those of a chain that call fsync on a disk; empty if unknown
+  bool has_known_replicas = true;                ///< otherwise `replicas` is only the last known number
+  std::string memory_file_system{};              ///< such as `tmpfs`, if a server is known to keep its files in memory
 };
 
 /// What a run must stay within.

@@ -18,6 +18,9 @@ system_description weaker_of(const system_description& one, const system_descrip
   if (!is_rest_stronger && weaker.guarantees.find(rest.guarantees) == std::string::npos)
     weaker.guarantees += " At other times: " + rest.guarantees;
   weaker.replicas = std::min(one.replicas, other.replicas);
+  weaker.synced_replicas = std::min(one.synced_replicas, other.synced_replicas);
+  weaker.has_known_replicas = one.has_known_replicas && other.has_known_replicas;
+  if (weaker.memory_file_system.empty()) weaker.memory_file_system = rest.memory_file_system;
   return weaker;
 }
 
@@ -76,10 +79,11 @@ void figures::apply_surveys(const system_description& before, const system_descr
   }
   // Only the clients of one chain follow its epochs. Of other systems, the surveys are all that is known.
   last = weaker_of(before, after);
-  if (!survey_problem.empty())
-    last.guarantees = "Unknown, since the system did not answer. Earlier: " + last.guarantees;
-  else if (has_system_changed && before.guarantees == after.guarantees)
-    last.guarantees = "Unknown while the system changed. At the start and the end: " + last.guarantees;
+  const bool has_unseen_change = has_system_changed && before.guarantees == after.guarantees;
+  if (survey_problem.empty() && !has_unseen_change) return;
+  last.has_known_replicas = false;
+  last.guarantees.insert(0, survey_problem.empty() ? "Unknown while the system changed. At the start and the end: "
+                                                   : "Unknown, since the system did not answer. Earlier: ");
 }
 
 std::uint64_t figures::succeeded() const {

@@ -22,6 +22,21 @@ authority_options ask_authority(control::client& agent, artillery::duration time
           .key_file = field_text(reply, "key_file")};
 }
 
+/// Asks for the disks first. The status of a survey would not count a replica that answers late.
+json ask_status(control::client& agent, artillery::duration timeout, replica_disks& disks) {
+  constexpr artillery::duration survey_timeout = std::chrono::seconds{2};
+  disks.add_survey(agent.request({{"op", "status"}, {"survey", true}}, std::max(timeout, survey_timeout)).head);
+  return agent.request({{"op", "status"}}, timeout).head;
+}
+
+/// The root lists objects with an id, and a table only the ids.
+replica_disks::chain holders_of(const json& chain) {
+  replica_disks::chain ids;
+  for (const json& each : chain.at("replicas"))
+    ids.push_back((each.is_object() ? each.at("id") : each).get<std::string>());
+  return ids;
+}
+
 /// Throws if the agent knows of no chain.
 chain_state state_in(const json& status) {
   const json& root = status.at("chain");
@@ -31,7 +46,8 @@ chain_state state_in(const json& status) {
     throw failure{
         exit_code::failed,
         "the agent has no chain yet: `artillery status` says why, and `artillery status --wait` waits for one"};
-  if (!has_table) return {replicas, replicas, field_text(root, "storage") != "memory", root.at("epoch")};
+  if (!has_table)
+    return {replicas, replicas, field_text(root, "storage") != "memory", root.at("epoch"), {holders_of(root)}};
   chain_state state{.replicas = SIZE_MAX, .is_durable = true};
   for (const json& each : status.at("chains").at("chains")) {
     const std::size_t copies = each.value("copies", each.at("replicas").size());
@@ -39,6 +55,7 @@ chain_state state_in(const json& status) {
     state.replicas_most = std::max(state.replicas_most, copies);
     state.is_durable = state.is_durable && each.value("durable", false);
     state.epoch_sum += each.at("epoch").get<std::uint64_t>();
+    state.holders.push_back(holders_of(each));
   }
   return state;
 }
@@ -72,8 +89,9 @@ target_limits limits_in(const json& status, std::uint64_t objects) {
 
 chain_location find_chain(const bench_options& options) {
   control::client agent{options.common.socket_path()};
-  const json status = agent.request({{"op", "status"}}, options.common.timeout).head;
   chain_location found;
+  const json status = ask_status(agent, options.common.timeout, found.disks);
+  found.memory_file_system = memory_file_system_of(status.value("pid", 0));
   found.version = field_text(status, "version");
   found.chain.cluster = field_text(status, "cluster");
   found.chain.value_size_max = std::max(found.chain.value_size_max, options.record.value_size_max());
@@ -81,8 +99,9 @@ chain_location find_chain(const bench_options& options) {
     if (const auto at = artillery::parse_endpoint(field_text(each, "address"))) found.chain.replicas.push_back(*at);
   }
   found.state = state_in(status);
-  found.ask_state = [common = options.common] {
-    return state_in(control::client{common.socket_path()}.request({{"op", "status"}}, common.timeout).head);
+  found.ask_state = [common = options.common](replica_disks& disks) {
+    control::client again{common.socket_path()};
+    return state_in(ask_status(again, common.timeout, disks));
   };
   found.limits = limits_in(status, options.objects);
   if (!status.contains("chains")) return found;

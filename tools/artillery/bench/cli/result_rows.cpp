@@ -52,6 +52,9 @@ results::run result_rows(const bench_options& wanted, const run_outcome& outcome
   run.context.optimization = own_optimization;
   run.context.measured = outcome.measured;
   run.context.error = outcome.ended_early;
+  // Another file system is not recorded: it is unknown for peers, so a report would warn of a difference.
+  if (const std::string& name = outcome.system.memory_file_system; !name.empty())
+    run.context.settings["file_system"] = name;
   for (const figures& each : outcome.measurements)
     run.add(row_of(wanted, weakest_system({&each, 1}, outcome.system), each));
   return run;

@@ -141,6 +141,9 @@ exit_code run_bench(const bench_options& options) {
   // Ctrl-C also ends a program that reads the progress from a pipe. The objects must still be erased.
   const auto on_broken_pipe = std::signal(SIGPIPE, SIG_IGN);
   run_outcome outcome{.system = generator.describe(), .loading = {}, .prefix = generator.prefix()};
+  if (const std::string& name = outcome.system.memory_file_system; !name.empty())
+    output::print_message("warning: the agent's data is on a " + name +
+                          ", so no write is durable. To measure durable writes, give it a --dir on a disk");
   std::string problem;
   try {
     problem = run_phases(options, generator, outcome);

@@ -68,6 +68,8 @@ json part_report(const part& one, const figures& found) {
   add("all", one.all(), found.unsent);
   json report{{"from_s", seconds_in(one.from)},  {"until_s", seconds_in(one.until)}, {"epoch", one.system.epoch},
               {"replicas", one.system.replicas}, {"durable", one.system.is_durable}, {"operations", std::move(rows)}};
+  report["replicas_known"] = one.system.has_known_replicas;
+  if (one.system.synced_replicas) report["synced_replicas"] = *one.system.synced_replicas;
   if (one.system.chains != 0) report["chains"] = one.system.chains;
   if (found.rate != 0) report["rate"] = found.rate;
   return report;
@@ -105,14 +107,23 @@ std::vector<std::string> figure_cells(const json& row, const char* first) {
   return cells;
 }
 
+/// Such as "a chain of 3 on disk". It omits what is unknown.
+std::string chain_heading(const json& one) {
+  const std::string chains = one.value("chains", 1) == 1 ? "a chain" : field_text(one, "chains") + " shards";
+  if (!one.at("replicas_known").get<bool>()) return chains + " with an unknown number of replicas";
+  const std::string sized = chains + " of " + field_text(one, "replicas");
+  if (one.at("durable").get<bool>()) return sized + " on disk";
+  if (!one.contains("synced_replicas")) return sized;
+  if (one.at("synced_replicas") == 0) return sized + " in memory";
+  return sized + " with " + field_text(one, "synced_replicas") + " on disk";
+}
+
 std::string part_text(const json& one) {
   std::string text =
       "From " + with_decimals(one.at("from_s"), 2) + " s to " + with_decimals(one.at("until_s"), 2) + " s";
   if (one.contains("rate")) text += " at a rate of " + field_text(one, "rate");
   if (one.contains("chains") || one.at("epoch") != 0)
-    text += ": " + (one.value("chains", 1) == 1 ? "a chain" : field_text(one, "chains") + " shards") + " of " +
-            field_text(one, "replicas") + (one.at("durable").get<bool>() ? " on disk" : " in memory") +
-            (one.contains("chains") ? "" : ", epoch " + field_text(one, "epoch"));
+    text += ": " + chain_heading(one) + (one.contains("chains") ? "" : ", epoch " + field_text(one, "epoch"));
   output::table rows{figure_headings("OPERATION")};
   for (const json& row : one.at("operations")) rows.add(figure_cells(row, "operation"));
   return text + '\n' + rows.text() + '\n';
