@@ -54,6 +54,23 @@ private:
   artillery_servers agents_;
 };
 
+/// Reads at all of these single agents at once. Their rate must be divided by their number.
+///
+/// A quota fixes the CPU time, but not what a read costs. On a nearly idle host, that cost is higher and varies more.
+/// So the baseline needs as many busy agents and connections as the chain that it is compared with.
+contender reads_at_each(const std::deque<limited_chain>& singles) {
+  port_list ports;
+  std::vector<pid_t> processes;
+  for (const limited_chain& each : singles) {
+    ports.append_range(each.agents().redis_ports());
+    processes.append_range(each.agents().processes());
+  }
+  contender made = singles.front().agents().at_redis_port(hot_reads, ports);
+  made.load_factor = ports.size();
+  made.processes = std::move(processes);
+  return as_baseline(std::move(made), one_replica);
+}
+
 std::string limited(const trial_context& trial, std::size_t length) {
   return std::to_string(length) + " replicas with " + std::to_string(trial.cpu_percent) + " % of a CPU each";
 }
@@ -139,19 +156,23 @@ void two_threads(trial_context& trial) {
 
 void read_capacity(trial_context& trial) {
   if (!can_limit_cpu()) return;
-  const limited_chain single{trial, trial.builds.front(), 1};
+  std::deque<limited_chain> singles;
   for (const unsigned length : {3U, 5U, 7U}) {
+    while (singles.size() < length) singles.emplace_back(trial, trial.builds.front(), 1);
+    // A chain cannot beat as many independent agents. If it seems to, the measurement is wrong.
+    const results::target linear{.at_least = 0.85 * length, .at_most = 1.1 * length, .of = one_replica};
     std::deque<limited_chain> chains;
     std::vector<contender> all;
     for (const build& each : trial.builds) {
       const limited_chain& chain = chains.emplace_back(trial, each, length);
-      all.push_back(with_targets(chain.reads_at_all(), {{.at_least = 0.85 * length, .of = one_replica}}));
+      all.push_back(with_targets(chain.reads_at_all(), {linear}));
     }
+    // Only one agent is busy here, so its reads cost more than the baseline's.
     if (trial.with_floors)
-      all.push_back(
-          with_targets(chains.front().reads_at_tail(), {{.at_least = 0.85, .at_most = 1.15, .of = one_replica}}));
-    all.push_back(as_baseline(single.reads_at_all(), one_replica));
+      all.push_back(with_targets(chains.front().reads_at_tail(), {{.at_most = 1.15, .of = one_replica}}));
+    all.push_back(reads_at_each(singles));
     run_in_sequence(trial.at, trial.plan, limited_chain::saturation, all);
+    for (measurement& round : all.back().rounds) round.per_second /= length;
     trial.add_rates({read_scaling, "Strong reads", limited(trial, length), hot_reads}, all);
   }
 }
