@@ -2,7 +2,6 @@
 """Measures what a new, empty replica needs to copy all keys from one durable agent, and the same for a full
 synchronisation of Valkey. Nobody writes meanwhile. The receiver gets a PING every 10 ms, which shows its stalls."""
 import argparse
-import random
 import socket
 import sys
 import tempfile
@@ -16,6 +15,7 @@ from clusters.redis_cluster import VALKEY
 from clusters.rounds import interleave, samples_of
 from clusters.rows import BASELINE, Run, Table, at_most, file_system_of
 from clusters.site import executable, positive
+from clusters.values import value_of
 from harness import Agent, Cluster, Process, Processes, Redis, check, own_host, run
 
 BATCH = 1000
@@ -32,9 +32,8 @@ def ask(address: Address, *words: bytes) -> bytes:
 
 
 def fill(address: Address, given: argparse.Namespace) -> None:
-    """The value is random, since Valkey compresses its snapshot."""
-    value = random.Random(1).randbytes(given.value_bytes)
-    template = command(b"MSET", *(word for number in range(BATCH) for word in (b"k#######%03d" % number, value)))
+    keys = (b"k#######%03d" % number for number in range(BATCH))
+    template = command(b"MSET", *(word for key in keys for word in (key, value_of(key, given.value_bytes))))
     with socket.create_connection(address, SECONDS_MAX) as link, link.makefile("rb") as replies:
         for batch in range(given.keys // BATCH):
             link.sendall(template.replace(b"#######", b"%07d" % batch))

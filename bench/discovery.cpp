@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <stdexcept>
 #include <string>
 
@@ -61,9 +62,10 @@ int main(int count, char** words) {
   wanted.products = {product::ours, product::floor};
   if (with_peers) wanted.products.assign(all_products.begin(), all_products.end());
   auto run = results::start_run("discovery", {{"services", std::to_string(wanted.services)},
-                                              {"rounds_with_loss", std::to_string(wanted.rounds)},
                                               {"file_system", "not used"},
-                                              {"seeks", std::to_string(wanted.seeks)},
                                               {"addresses", wanted.ipv6 ? "IPv4 and IPv6" : "IPv4"}});
+  const auto runs = [&](const char* group) { return wanted.only.empty() || std::ranges::contains(wanted.only, group); };
+  if (runs("loss")) run.context.settings["rounds_with_loss"] = std::to_string(wanted.rounds);
+  if (runs("seek")) run.context.settings["seeks"] = std::to_string(wanted.seeks);
   return bench::measure_and_print(run, [&] { measure_all(run, wanted); });
 }

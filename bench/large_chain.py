@@ -16,15 +16,15 @@ from pathlib import Path
 from clusters.chain import ARTILLERY, REDIS_PORT, Chain, command
 from clusters.rows import OURS, Run, Table, at_most, file_system_of
 from clusters.site import ADDRESSES, Site, executable, new_site, positive, positive_seconds, run_program
+from clusters.values import VALUE_BYTES, value_of
 from harness import Json, check, kill, wait_until
 
 CLIENTS = 4
 BATCH = 1000  # objects in flight for each client
-VALUE = b"v" * 100
 KEYS = [b"k#######%03d" % number for number in range(BATCH)]
 # One replacement of the marks makes a batch, so that this client needs little processor time.
-INSERTS = command(b"MSET", *(word for key in KEYS for word in (key, VALUE)))
-UPDATES = b"".join(command(b"SET", key, VALUE) for key in KEYS)
+INSERTS = command(b"MSET", *(word for key in KEYS for word in (key, value_of(key))))
+UPDATES = b"".join(command(b"SET", key, value_of(key)) for key in KEYS)
 STEP_SECONDS_MAX = 300
 RATE_ROUNDS = 4
 FIRST_READ_TO_LOG_MAX, LEFT_MB_MAX = 1.3, 200
@@ -219,7 +219,7 @@ def main() -> None:
     given = parser.parse_args()
     batches = (given.objects + BATCH - 1) // BATCH
     with Run("large_chain", file_system=file_system_of(given.dir)) as run, new_site(given.dir) as site:
-        table = Table(run, f"A chain of {batches * BATCH:,} objects", value_bytes=len(VALUE), clients=CLIENTS,
+        table = Table(run, f"A chain of {batches * BATCH:,} objects", value_bytes=VALUE_BYTES, clients=CLIENTS,
                       batch=BATCH)
         try:
             trial = Trial(site, given.artillery, batches, table)

@@ -5,6 +5,7 @@ not limit the writes that share an fsync, so it can exceed that rate. Each measu
 import argparse
 import asyncio
 import contextlib
+import functools
 import itertools
 import shutil
 import sys
@@ -17,7 +18,8 @@ from typing import NamedTuple
 
 from clusters.chain import ARTILLERY, agent_builds
 from clusters.etcd import ETCD
-from clusters.rows import ETCD_PEER, Run, Table, at_least, at_most, file_system_of
+from clusters.rounds import interleave
+from clusters.rows import ETCD_PEER, Run, Table, at_least, at_most, file_system_of, guarantees
 from clusters.site import executable, positive, positive_seconds
 from clusters.write_links import EtcdLink, Link, Outcome, RedisLink
 from harness import Agent, Cluster, Etcd, Process, Processes, Word, check, own_host
@@ -115,21 +117,37 @@ async def offer(server: Server, rate: float, seconds: float) -> dict[str, float]
             "memory": server.process.memory_bytes("VmHWM") / 2**20, "generator": 100 * used / seconds}
 
 
-def add_rows(table: Table, system: str, capacity: float, figures: dict[str, float]) -> None:
-    table.add_rate("Offered writes per second", {system: figures["offered"]})
-    table.add_rate("Successful writes per second", {system: figures["succeeded"]})
-    for figure, when in (("succeeded", ""), ("late", ", in the last third of the time")):
-        table.add(f"Successful writes relative to the capacity{when}", "%", {system: 100 * figures[figure] / capacity},
-                  at_least(SUCCESS_PERCENT_MIN), better="higher")
-    table.add("Calls refused (not applied)", "%", {system: figures["refused"]})
-    table.add("Calls with an unknown outcome", "%", {system: figures["unknown"]}, at_most(UNKNOWN_PERCENT_MAX))
-    table.add("Peak resident memory of the server", "MiB", {system: figures["memory"]})
+def measure_round(system: str, run: Run, given: argparse.Namespace) -> None:
+    with started(system, given) as server:
+        capacity = asyncio.run(capacity_of(server, given))
+    print(f"{system}: capacity {capacity:.0f}", file=sys.stderr)
+    Table(run, "Capacity", writes_in_flight=given.in_flight, seconds=given.capacity_seconds).add_rate(
+        f"Writes per second, {given.in_flight:,} in flight, with a slow fsync", {system: capacity})
+    for factor in given.factors:
+        with started(system, given) as server:
+            figures = asyncio.run(offer(server, factor * capacity, given.seconds))
+        print(f"{system} at {factor} times the capacity:",
+              ", ".join(f"{name} {value:.1f}" for name, value in figures.items()), file=sys.stderr)
+        add_rows(Table(run, "Overload"), f"load of {factor} × the capacity", system, capacity, figures)
+
+
+def add_rows(table: Table, load: str, system: str, capacity: float, figures: dict[str, float]) -> None:
+    table.add_rate(f"Offered writes per second, {load}", {system: figures["offered"]})
+    table.add_rate(f"Successful writes per second, {load}", {system: figures["succeeded"]})
+    for figure, when in (("succeeded", ""), ("late", " in the last third of the time")):
+        table.add(f"Successful writes relative to the capacity{when}, {load}", "%",
+                  {system: 100 * figures[figure] / capacity}, at_least(SUCCESS_PERCENT_MIN), better="higher")
+    table.add(f"Writes refused (not applied), {load}", "%", {system: figures["refused"]})
+    table.add(f"Writes with an unknown outcome, {load}", "%", {system: figures["unknown"]},
+              at_most(UNKNOWN_PERCENT_MAX))
+    table.add(f"Peak resident memory of the server, {load}", "MiB", {system: figures["memory"]})
 
 
 def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
     add = parser.add_argument
     add("--factors", type=positive, nargs="+", default=[1, 2, 10], help="multiples of the capacity")
+    add("--rounds", type=positive, default=1, help="measurements of each case")
     add("--seconds", type=positive_seconds, default=30, help="length of each measurement")
     add("--capacity-seconds", type=positive_seconds, default=10, help="length of the closed loop")
     add("--in-flight", type=positive, default=512, help="writes in the closed loop")
@@ -146,19 +164,10 @@ def main() -> None:
     given = arguments()
     with Run("overload", seconds=given.seconds, fsync_delay_ms=given.fsync_ms,
              file_system=file_system_of(given.dir)) as run:
-        run.guarantees.clear()  # they describe three servers
+        systems = [*agent_builds(given), *([] if given.no_peers else [ETCD_PEER])]
+        run.guarantees = dict.fromkeys(systems, guarantees(1, servers=1))
         run.find_version(ETCD_PEER, given.etcd, "--version")
-        for system in [*agent_builds(given), *([] if given.no_peers else [ETCD_PEER])]:
-            with started(system, given) as server:
-                capacity = asyncio.run(capacity_of(server, given))
-            print(f"{system}: capacity {capacity:.0f}", file=sys.stderr)
-            Table(run, "Capacity", writes_in_flight=given.in_flight).add_rate("Writes per second", {system: capacity})
-            for factor in given.factors:
-                with started(system, given) as server:
-                    figures = asyncio.run(offer(server, factor * capacity, given.seconds))
-                print(f"{system} at {factor} times the capacity:",
-                      ", ".join(f"{name} {value:.1f}" for name, value in figures.items()), file=sys.stderr)
-                add_rows(Table(run, f"Load of {100 * factor:,} % of the capacity"), system, capacity, figures)
+        interleave(systems, given.rounds, functools.partial(measure_round, run=run, given=given))
 
 
 if __name__ == "__main__":

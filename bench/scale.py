@@ -15,11 +15,12 @@ from clusters.rows import OURS, Run, file_system_of, guarantees
 from clusters.scale_lone import lone_rows
 from clusters.scale_pauses import crash_rows, idle_rows, move_rows
 from clusters.scale_resize import resize_rows
+from clusters.scale_shards import shard_rows
 from clusters.scale_speed import speed_rows
 from clusters.site import executable, positive, run_program, some_of
 
-GROUPS = {"speed": speed_rows, "crash": crash_rows, "move": move_rows, "idle": idle_rows, "resize": resize_rows,
-          "lone": lone_rows}
+GROUPS = {"speed": speed_rows, "shards": shard_rows, "crash": crash_rows, "move": move_rows, "idle": idle_rows,
+          "resize": resize_rows, "lone": lone_rows}
 
 
 def sizes(text: str) -> list[int]:
@@ -42,7 +43,7 @@ def arguments() -> argparse.Namespace:
     add("--times", type=positive, default=3, help="trials of each kind of crash")
     add("--dir", default="/var/tmp", help="where the nodes keep their data")
     add("--artillery", type=executable, default=ARTILLERY, help="path of the agent")
-    add("--baseline", type=executable, help="path of another build of the agent, to compare with; not in resize")
+    add("--baseline", type=executable, help="another build of the agent, to compare with; not in shards and resize")
     add("--redis", default=VALKEY, help="path of Valkey or Redis")
     add("--etcd", default=ETCD, help="path of etcd")
     add("--keep", type=Path, metavar="DIR", help="keep the logs of crashes and moves there")

@@ -24,6 +24,7 @@
 #include "counts.hpp"
 #include "floor_row.hpp"
 #include "measure_and_print.hpp"
+#include "random_values.hpp"
 #include "replication/storage/io/chain_disk.hpp"
 #include "support/scratch_directory.hpp"
 
@@ -56,7 +57,7 @@ record record_of(std::uint64_t seq) {
   made.number = seq;
   made.lowest = seq;
   made.result = {true, made.version()};
-  const bytes value{std::string(value_size, 'v')};
+  const bytes value{bench::random_value(value_size)};
   made.effects = {{object_effect::kind::put, key_of(seq), value, artillery::detail::crc32c(value)}};
   return made;
 }
@@ -85,7 +86,7 @@ cost measure(std::size_t records, Work work) {
 /// Appends and syncs groups without any format.
 cost append_plainly(const support::scratch_directory& at, std::size_t groups) {
   const int file = ::open(at.file("plain").c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-  const std::string group((key_size + value_size) * group_size, 'v');
+  const std::string group{bench::random_value((key_size + value_size) * group_size)};
   const cost spent = measure(groups * group_size, [&] {
     for (std::size_t i = 0; i < groups; ++i) {
       if (::write(file, group.data(), group.size()) < 0 || ::fdatasync(file) != 0) give_up("cannot write");
@@ -125,7 +126,7 @@ public:
     for (std::uint64_t first = 0; first < objects; first += part_size) {
       kept_part part;
       for (std::uint64_t i = first; i < std::min(first + part_size, objects); ++i)
-        part.objects.push_back({key_of(i), {{1, 1}, bytes{std::string(value_size, 'v')}, 0}});
+        part.objects.push_back({key_of(i), {{1, 1}, bytes{bench::random_value(value_size)}, 0}});
       keep(part);
     }
     keep(kept_copied{});

@@ -47,8 +47,9 @@ def shapes(text: str) -> list[Shape]:
 def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
     add = parser.add_argument
-    for option, known in (("--workloads", list("abcdef")), ("--systems", list(STARTERS))):
-        add(option, type=functools.partial(some_of, known), default=",".join(known), help="only these")
+    add("--workloads", type=functools.partial(some_of, list("abcdef")), default="a,b,c,d,e,f", help="only these")
+    add("--systems", type=functools.partial(some_of, list(STARTERS)), default="artillery,valkey,etcd",
+        help="only these; 'tail' is artillery with all reads at the tail")
     add("--shapes", type=shapes, default="64x1,4x16", help="clients and their pipeline depth")
     add("--rounds", type=positive, default=3, help="measurements of each case")
     add("--seconds", type=positive_seconds, default=5, help="length of a measurement")
@@ -60,6 +61,7 @@ def arguments() -> argparse.Namespace:
     add("--valkey", default=VALKEY, help="path of Valkey or Redis")
     add("--etcd", default=shutil.which("etcd") or ETCD, help="path of etcd")
     options = parser.parse_args()
+    options.tail = options.artillery
     for name in options.systems:
         if not shutil.which(getattr(options, name)):
             parser.error(f"{name} is missing: give its path with --{name}, or leave it out of --systems")
@@ -94,7 +96,9 @@ def run_load(system: System, options: argparse.Namespace, workload: str, shape: 
         check(load.wait() == 0, f"workload {workload} failed:\n{''.join(messages[-5:])}")
         output.seek(0)
         summary = json.load(output)
-    check(all(part["replicas"] == 3 and part["durable"] for part in summary["parts"]),
+    has_disk = "file_system" not in summary["context"].get("settings", {})  # otherwise the report warns
+    check(all(part["replicas"] == 3 and part["replicas_known"] and (part["durable"] or not has_disk)
+              for part in summary["parts"]),
           f"workload {workload} ran with fewer than three durable replicas: repeat it on an idle host")
     about = {"guarantees": system.guarantees, "settings": {"warm_up_seconds": f"{options.seconds / 5:g}"}}
     return ([row | about for row in summary["benchmarks"]],

@@ -11,9 +11,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from .chain import command
+from .values import value_of
 
 SLOTS, DEPTH, BATCHES = 16384, 64, 16
-VALUE = b"v" * 100
 Address = tuple[str, int]
 
 
@@ -34,7 +34,7 @@ class Stream:
     """One connection, which sends its next batch `pause` seconds after the reply to the last one."""
     address: Address
     batches: list[bytes]
-    reply: bytes
+    replies: list[bytes]  # to each batch
     pause: float = 0
     answered: list[float] = field(default_factory=list)  # times of time.monotonic
     received: bytes = b""
@@ -44,22 +44,31 @@ class Stream:
         return max(later - earlier for earlier, later in zip(times, [*times[1:], max(until, times[-1])]))
 
 
+def _write(key: bytes) -> bytes:
+    return command(b"SET", key, value_of(key))
+
+
+def _reply_to_read(key: bytes) -> bytes:
+    value = value_of(key)
+    return b"$%d\r\n%s\r\n" % (len(value), value)
+
+
 def writes(address: Address, keys: list[bytes], end: bytes = b"", reply_to_end: bytes = b"") -> Stream:
-    batches = [b"".join(command(b"SET", key, VALUE) for key in keys[i::BATCHES]) + end for i in range(BATCHES)]
-    return Stream(address, batches, b"+OK\r\n" * DEPTH + reply_to_end)
+    batches = [b"".join(map(_write, keys[i::BATCHES])) + end for i in range(BATCHES)]
+    return Stream(address, batches, [b"+OK\r\n" * DEPTH + reply_to_end] * BATCHES)
 
 
 def reads(address: Address, keys: list[bytes]) -> Stream:
     batches = [b"".join(command(b"GET", key) for key in keys[i::BATCHES]) for i in range(BATCHES)]
-    return Stream(address, batches, b"$%d\r\n%s\r\n" % (len(VALUE), VALUE) * DEPTH)
+    return Stream(address, batches, [b"".join(map(_reply_to_read, keys[i::BATCHES])) for i in range(BATCHES)])
 
 
 def single_writes(address: Address, key: bytes, pause: float = 0.005) -> Stream:
-    return Stream(address, [command(b"SET", key, VALUE)], b"+OK\r\n", pause)
+    return Stream(address, [_write(key)], [b"+OK\r\n"], pause)
 
 
 def single_reads(address: Address, key: bytes, pause: float) -> Stream:
-    return Stream(address, [command(b"GET", key)], b"$%d\r\n%s\r\n" % (len(VALUE), VALUE), pause)
+    return Stream(address, [command(b"GET", key)], [_reply_to_read(key)], pause)
 
 
 class Load:
@@ -120,9 +129,10 @@ class Load:
                 link, stream = ready.data
                 piece = link.recv(65536)
                 stream.received += piece
-                if not piece or not stream.reply.startswith(stream.received):
+                reply = stream.replies[len(stream.answered) % len(stream.replies)]
+                if not piece or not reply.startswith(stream.received):
                     raise OSError(f"{stream.address} has replied {stream.received[-200:]!r}")
-                if len(stream.received) == len(stream.reply):
+                if len(stream.received) == len(reply):
                     stream.received = b""
                     stream.answered.append(time.monotonic())
                     idle.append((stream.answered[-1] + stream.pause, link, stream))

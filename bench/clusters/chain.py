@@ -9,6 +9,7 @@ from harness import Agent, wait_until
 from .pulse import Pulse
 from .rows import BASELINE, OURS
 from .site import ADDRESSES, Site, entering
+from .values import value_of
 
 BUILD = Path(__file__).resolve().parents[2] / "build"
 ARTILLERY = str(BUILD / "release/tools/artillery/artillery")
@@ -58,7 +59,7 @@ class Chain:
         wait_until("the chain has two replicas", lambda: tail not in self.members())
 
     def writes(self, name: str) -> Pulse:
-        return Pulse((ADDRESSES[name], REDIS_PORT), command(b"SET", b"key", b"v" * 100), b"+OK", b"\n")
+        return Pulse((ADDRESSES[name], REDIS_PORT), command(b"SET", b"key", value_of(b"key")), b"+OK", b"\n")
 
     def reads(self, name: str) -> Pulse:
         """Strong reads of a key that nobody writes."""
@@ -69,7 +70,8 @@ class Chain:
         with socket.create_connection((ADDRESSES[self.members()[0]], REDIS_PORT), 30) as connection:
             answers = connection.makefile()
             for batch in range(mebibytes * 4):
-                pairs = (word for i in range(256) for word in (b"%d/%d" % (batch, i), b"v" * 1024))
+                keys = (b"%d/%d" % (batch, i) for i in range(256))
+                pairs = (word for key in keys for word in (key, value_of(key, 1024)))
                 connection.sendall(command(b"MSET", *pairs))
                 if (answer := answers.readline().strip()) != "+OK":
                     raise RuntimeError(f"cannot fill the chain: {answer}")

@@ -6,6 +6,7 @@ import harness
 from .chain import BUILD
 from .pulse import Pulse
 from .site import ADDRESSES, Site, entering
+from .values import value_of
 
 ETCD = str(BUILD / "storage-peers/usr/bin/etcd")
 PORT = 2379
@@ -25,7 +26,7 @@ class Etcd:
         return [member.name for member in sorted(self.servers.members, key=lambda member: not member.is_leader())]
 
     def writes(self, name: str) -> Pulse:
-        body = b'{"key":"%s","value":"%s"}' % (base64.b64encode(b"key"), base64.b64encode(b"v" * 100))
+        body = b'{"key":"%s","value":"%s"}' % (base64.b64encode(b"key"), base64.b64encode(value_of(b"key")))
         return self._requests(name, b"put", body)
 
     def reads(self, name: str) -> Pulse:

@@ -1,8 +1,9 @@
 """Durable agents with many chains and the default settings for a LAN, on loopback."""
+import json
 import time
 from typing import Any
 
-from harness import Agent, wait_until
+from harness import Agent, Json, Word, wait_until
 
 from . import batches
 from .batches import Address, Stream
@@ -21,7 +22,10 @@ class ManyChains:
         self.names: list[str] = []
         self.status: dict[str, Any] = {}
         self.add_nodes(nodes, expect=min(nodes, 3))
-        self.await_rest(nodes)
+        if chains == 1 and not etcd:  # it has no table
+            self.ask("can-stop", "--wait", "--timeout", "1m")
+        else:
+            self.await_rest(nodes)
 
     def add_nodes(self, count: int, expect: int = 3) -> None:
         """Returns when the first agent lists them as members."""
@@ -46,6 +50,11 @@ class ManyChains:
 
     def ask(self, *words: str) -> str:
         return self._agents[self.names[0]].run(*words, timeout=None).stdout
+
+    def bench(self, *words: Word) -> Json:
+        """Returns the summary of `artillery bench`."""
+        summary: Json = json.loads(self.ask("bench", *map(str, words), "-o", "json"))
+        return summary
 
     def survey(self) -> None:
         """Sets `status`, which is empty until the first agent runs."""
@@ -98,7 +107,8 @@ class ManyChains:
         for name in self.names:
             own = [batches.reads(self.address(name), keys)
                    for nodes, keys in zip(self.chains(), batches.keys_of(self._count)) if name in nodes]
-            streams.append(Stream(own[0].address, [one for each in own for one in each.batches], own[0].reply))
+            streams.append(Stream(own[0].address, [one for each in own for one in each.batches],
+                                  [one for each in own for one in each.replies]))
         return streams
 
     def objects(self) -> list[int]:

@@ -9,6 +9,7 @@ from harness.rocksdb_example import LineConnection
 from .machines import PORT
 from .pulse import Pulse
 from .site import ADDRESSES, Site, entering
+from .values import value_of
 
 CLIENT_PORT = 7000
 WAIT_SECONDS_MAX = 900
@@ -52,4 +53,5 @@ class RocksdbServer:
         wait_until(f"the chain has the size {size}", is_accepted, ignoring=(RuntimeError,))
 
     def writes(self) -> Pulse:
-        return Pulse(self._address, b"put load " + b"v" * 256 + b"\n", b"ok", b"\n")
+        value = b"".join(value_of(b"load", 512).split())[:256]  # the line protocol splits at white space
+        return Pulse(self._address, b"put load " + value + b"\n", b"ok", b"\n")

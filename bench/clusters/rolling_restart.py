@@ -12,6 +12,7 @@ from .chain import agent_builds
 from .rounds import interleave
 from .rows import BASELINE, Run, Table, at_most
 from .site import Site, new_site
+from .values import value_of
 
 # The numbers of chains and agents, and whether an agent loses its directory. Those cases test the counters.
 CASES = {"1 chain, 3 agents": (1, 3, False), "1 chain, 3 agents and a spare": (1, 4, False),
@@ -40,7 +41,8 @@ def count_copies(site: Site, program: str, chains: int, agents: int, empties: bo
                             source, value = (agent.pid, str(one | {"value": 0})), one["value"]
                             copies += value - seen.get(source, 0) if value >= seen.get(source, 0) else value
                             seen[source] = value
-                    agent.ask("put", b"v" * 100, key=f"load/{next(keys)}", timeout_ms=50)
+                    key = f"load/{next(keys)}"
+                    agent.ask("put", value_of(key.encode()), key=key, timeout_ms=50)
             return condition()
 
         wait_until(what, step, 120)
@@ -57,7 +59,7 @@ def count_copies(site: Site, program: str, chains: int, agents: int, empties: bo
     first.wait_until("all agents are members", lambda: first.status().get("members") == agents)
     rest(first, REST_SECONDS)
     for number in range(DATA_MIB * 64):
-        check(first.ask("put", b"v" * 16384, key=f"data/{number}")["ok"], "cannot fill the chains")
+        check(first.ask("put", value_of(b"%d" % number, 16384), key=f"data/{number}")["ok"], "cannot fill the chains")
     first.run("chain", "wait", "--timeout", "100s")
     rest(first, REST_SECONDS)
     check(seen, f"{program} has no metric {counter}")

@@ -11,9 +11,9 @@ OURS, BASELINE = "artillery", "baseline"
 RAFT, RAFT_BATCHED, ETCD_PEER = "libraft", "libraft, batched", "etcd"
 
 
-def guarantees(awaited: int, is_linearizable: bool = True) -> str:
+def guarantees(awaited: int, is_linearizable: bool = True, servers: int = 3) -> str:
     """Has the same words as `guarantees_text` in bench/peers/storage/servers.hpp."""
-    return (f"Writes wait for {awaited} of 3 servers, after fsync. "
+    return (f"Writes wait for {awaited} of {servers} servers, after fsync. "
             f"Reads are {'' if is_linearizable else 'not '}linearizable.")
 
 

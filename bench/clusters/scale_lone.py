@@ -9,6 +9,7 @@ from .batches import Load, Stream
 from .chain import agent_builds
 from .rows import BASELINE, OURS, Run, Table, at_least, at_most
 from .site import Site, new_site
+from .values import VALUE_BYTES
 
 ADDRESS = ("127.0.0.1", 6379)
 STARTS, WRITES = "Time from the start of a single node to its first write", "Durable writes per second of a single node"
@@ -61,7 +62,7 @@ def lone_rows(run: Run, given: argparse.Namespace) -> None:
         agents = {name: Agent(site, name, program) for name, program in programs.items()}
         rounds = [{name: one_round(agent) for name, agent in agents.items()} for _ in range(ROUNDS)]
         idle = {name: idle_percent(site, name, program, given.seconds) for name, program in programs.items()}
-    table = Table(run, "A single node", value_bytes=len(batches.VALUE))
+    table = Table(run, "A single node", value_bytes=VALUE_BYTES)
     for measure, case in rounds[0][OURS]:
         figures = {name: [each[name][measure, case] for each in rounds] for name in programs}
         if measure == STARTS:

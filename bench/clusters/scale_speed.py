@@ -10,13 +10,14 @@ from typing import NamedTuple
 from harness import wait_until
 
 from . import shares
-from .batches import BATCHES, DEPTH, VALUE, Load, Stream
+from .batches import BATCHES, DEPTH, Load, Stream
 from .chain import agent_builds
 from .many_chains import ManyChains
 from .redis_cluster import RedisCluster, cluster_name
 from .rounds import interleave
 from .rows import PEERS, Run, Table, at_least, at_most
 from .site import new_site
+from .values import VALUE_BYTES
 
 WRITES, READS = "Durable writes", "Reads"
 WRITES_TO_PEER_MIN, LINEAR_PERCENT_MIN, FULLEST_PERCENT_MAX = 0.8, 80, 30
@@ -75,7 +76,7 @@ def speed_rows(run: Run, given: argparse.Namespace) -> None:
     def rate_per_node(kind: str, nodes: int, product: str) -> float:
         return statistics.median(turn.speeds[kind].rate for turn in trials[nodes][product]) / nodes
 
-    table = Table(run, "Many chains", cpu_percent_per_node=given.share, pipeline_depth=DEPTH, value_bytes=len(VALUE),
+    table = Table(run, "Many chains", cpu_percent_per_node=given.share, pipeline_depth=DEPTH, value_bytes=VALUE_BYTES,
                   objects_per_shard=BATCHES * DEPTH)
     for kind, nodes, product in itertools.product((WRITES, READS), given.nodes, products):
         for rate, cpu, is_limit in (turn.speeds[kind] for turn in trials[nodes][product]):

@@ -25,6 +25,13 @@ def start_artillery(processes: Processes, program: str) -> System:
     return System(cluster.nodes, ["--socket", first.socket], guarantees(3))
 
 
+def start_tail_only(processes: Processes, program: str) -> System:
+    """Only one agent answers reads, as with the other systems."""
+    system = start_artillery(processes, program)
+    system.options += ["--read-at", "tail", "--label", "artillery, tail only"]
+    return system
+
+
 def start_valkey(processes: Processes, program: str) -> System:
     valkey = Redis(processes, program, 2, options=["--appendonly", "yes", "--appendfsync", "always"])
     valkey.start()
@@ -39,4 +46,4 @@ def start_etcd(processes: Processes, program: str) -> System:
     return System(etcd.members, ["--target", f"etcd://{leader.host}:{leader.port}"], guarantees(2))
 
 
-STARTERS = {"artillery": start_artillery, "valkey": start_valkey, "etcd": start_etcd}
+STARTERS = {"artillery": start_artillery, "tail": start_tail_only, "valkey": start_valkey, "etcd": start_etcd}

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "artillery/node/backup.hpp"
+#include "random_values.hpp"
 
 namespace bench::growth {
 namespace {
@@ -27,7 +28,7 @@ bytes key_of(std::size_t index) {
   return "key/" + std::to_string(100'000'000 + index);
 }
 bytes value_of(std::size_t size = 100) {
-  return std::string(size, 'v');
+  return bytes{::bench::random_value(size)};
 }
 key_range all_keys() {
   return key_range::prefix("key/");

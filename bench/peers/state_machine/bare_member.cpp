@@ -22,6 +22,7 @@
 #include <utility>
 #include <vector>
 
+#include "../../random_values.hpp"
 #include "../ring_file.hpp"
 #include "member_load.hpp"
 
@@ -98,7 +99,8 @@ private:
   void submit() {
     const std::uint64_t count = load_.begin_writes();
     if (count == 0) return;
-    entries_.resize(count * load_.size(), 'e');
+    const std::string_view values = bench::random_value(count * load_.size());
+    entries_.assign(values.begin(), values.end());
     store(count);
   }
 

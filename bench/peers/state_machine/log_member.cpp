@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "../../random_values.hpp"
 #include "artillery/chains.hpp"
 #include "artillery/node.hpp"
 #include "artillery/replication/replicated_log.hpp"
@@ -111,12 +112,14 @@ private:
 
   void obey() {
     load_.read_command();
-    entry_.resize(load_.size(), 'e');
     if (load_.role() == peers::member_role::resigning) hand_over();
     answer();
     submit(load_.begin_writes());
     read();
   }
+
+  /// The call that takes it copies it.
+  [[nodiscard]] std::string_view next_entry() const { return bench::random_value(load_.size()); }
 
   std::size_t place_in(const replication::view& chain) const {
     const auto own = std::ranges::find(chain.replicas, node_.self().id, [](const auto& each) { return each.id.node; });
@@ -160,17 +163,18 @@ private:
     for (; count > 0; --count) log_ ? submit_entry() : put();
   }
   void submit_entry() {
-    log_->async_submit(entry_, options_, [this](std::error_code error, const replication::submit_result& result) {
+    log_->async_submit(next_entry(), options_, [this](std::error_code error, const replication::submit_result& result) {
       if (error || !result.value) peers::fail_member("async_submit", error.message() + ' ' + result.problem);
       end_write();
     });
   }
   void put() {
     constexpr std::uint64_t keys = 1000;
-    node_.async_put("key:" + std::to_string(keys + puts_++ % keys), entry_, [this](std::error_code error, const auto&) {
-      if (error) peers::fail_member("async_put", error.message());
-      end_write();
-    });
+    node_.async_put("key:" + std::to_string(keys + puts_++ % keys), next_entry(),
+                    [this](std::error_code error, const auto&) {
+                      if (error) peers::fail_member("async_put", error.message());
+                      end_write();
+                    });
   }
   void end_write() {
     load_.end_write();
@@ -188,7 +192,6 @@ private:
     }
   }
 
-  std::string entry_;  // each call copies it
   replication::submit_options options_;
   std::uint64_t puts_ = 0;
   peers::member_load load_;

@@ -16,6 +16,7 @@ extern "C" {
 #include <raft/uv.h>
 }
 
+#include "../../random_values.hpp"
 #include "member_load.hpp"
 
 namespace {
@@ -49,8 +50,10 @@ void end_request(Request* request, int status, Result... /*unused*/) {
 void submit(std::uint64_t count) {
   std::vector<raft_buffer> entries(self.groups ? count : 1);
   for (; count > 0; count -= entries.size()) {
-    for (raft_buffer& each : entries)
-      each = {std::memset(raft_malloc(self.load.size()), 'e', self.load.size()), self.load.size()};
+    for (raft_buffer& each : entries) {
+      const std::string_view value = bench::random_value(self.load.size());
+      each = {std::memcpy(raft_malloc(value.size()), value.data(), value.size()), value.size()};
+    }
     check("raft_apply", raft_apply(&self.server, new (struct raft_apply){}, entries.data(),
                                    static_cast<unsigned>(entries.size()), end_request));
   }

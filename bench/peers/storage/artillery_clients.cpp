@@ -12,10 +12,17 @@ namespace replication = artillery::replication;
 
 namespace {
 
+/// Like `workload::next_value`, but the library takes it without a copy.
+artillery::bytes shared_value(std::size_t size) {
+  thread_local artillery::bytes block;
+  if (block.size() < ::bench::value_period + size) block = artillery::bytes{::bench::value_block(size)};
+  return block.slice(::bench::next_value_offset(size), size);
+}
+
 class artillery_client final : public client {
 public:
   artillery_client(std::shared_ptr<replication::client> chain, const workload& work, completed done)
-      : work_{work}, done_{std::move(done)}, value_{std::string(work.value_size, 'v')}, chain_{std::move(chain)} {}
+      : work_{work}, done_{std::move(done)}, chain_{std::move(chain)} {}
 
   void send(std::size_t count) override {
     const artillery::time_point now = artillery::clock::now();
@@ -34,15 +41,17 @@ private:
       if (succeeded(error)) done_(now, 1);
     };
     switch (work_.kind) {
-      case operation::write: return chain_->async_put(work_.next_key(), value_, report);
+      case operation::write: return chain_->async_put(work_.next_key(), shared_value(work_.value_size), report);
       case operation::read: return read(now);
       case operation::transaction: {
         replication::transaction together;
-        for (std::size_t i = 0; i < objects_per_transaction; ++i) together.put(work_.next_key(), value_);
+        for (std::size_t i = 0; i < objects_per_transaction; ++i)
+          together.put(work_.next_key(), shared_value(work_.value_size));
         return chain_->async_transact(std::move(together), report);
       }
       case operation::expiring_write:
-        return chain_->async_put(work_.next_key(), value_, replication::expires_after(object_lifetime), report);
+        return chain_->async_put(work_.next_key(), shared_value(work_.value_size),
+                                 replication::expires_after(object_lifetime), report);
       case operation::watch:
         for (replication::watch& each : watches_) start(each);
     }
@@ -77,7 +86,6 @@ private:
 
   workload work_;
   completed done_;
-  artillery::bytes value_;
   std::shared_ptr<replication::client> chain_;
   std::array<replication::watch, watchers_per_client> watches_;
 };

@@ -12,6 +12,7 @@
 
 #include "artillery/clock.hpp"
 #include "artillery/endpoint.hpp"
+#include "random_values.hpp"
 
 namespace peers::storage {
 
@@ -46,6 +47,8 @@ struct workload {
     for (auto digit = key.rbegin(); number != 0; number /= 10) *digit++ = static_cast<char>('0' + number % 10);
     return key;
   }
+  /// Valid until the next call.
+  [[nodiscard]] std::string_view next_value() const { return ::bench::random_value(value_size); }
   /// Returns the workload of another client. Up to 64 clients start evenly apart, so that they use different keys.
   [[nodiscard]] workload for_next_client() {
     const workload made = *this;

@@ -64,7 +64,7 @@ private:
   }
 
   std::string put_request() {
-    return protobuf::writer{}.bytes(1, work_.next_key()).bytes(2, value_).number(3, lease_).take();
+    return protobuf::writer{}.bytes(1, work_.next_key()).bytes(2, work_.next_value()).number(3, lease_).take();
   }
 
   void put(artillery::time_point began) {
@@ -101,7 +101,6 @@ private:
 
   workload work_;
   completed done_;
-  std::string value_ = std::string(work_.value_size, 'v');
   std::uint64_t lease_ = 0;
   artillery::time_point lease_used_until_{};
   grpc_channel channel_;

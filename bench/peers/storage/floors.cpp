@@ -38,7 +38,7 @@ public:
 
   void send(std::size_t /*count*/) override {
     began_ = artillery::clock::now();
-    if (is_subscribed_) head_.send({"SET", work_.next_key(), value_, "TAIL"}, check);
+    if (is_subscribed_) head_.send({"SET", work_.next_key(), work_.next_value(), "TAIL"}, check);
   }
 
 private:
@@ -47,7 +47,6 @@ private:
   }
 
   workload work_;
-  std::string value_ = std::string(work_.value_size, 'v');
   bool is_subscribed_ = false;
   artillery::time_point began_{};
   tool::bench::resp_connection head_;
@@ -64,7 +63,7 @@ void start_floor(const place& at, std::deque<demo::child>& running, const std::v
 }
 
 double synced_objects_per_second(const std::string& directory, std::size_t group, artillery::duration length) {
-  const std::string written(group * workload{}.object_size(), 'v');
+  const std::string written{::bench::random_value(group * workload{}.object_size())};
   std::optional<artillery::time_point> began;  // after the first group, which also creates the files
   artillery::time_point ended;
   std::size_t groups = 0;

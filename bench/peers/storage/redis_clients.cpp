@@ -40,15 +40,15 @@ private:
 
   void send_one(resp_connection::handler then) {
     switch (work_.kind) {
-      case operation::write: return connection_.send({"SET", work_.next_key(), value_}, std::move(then));
+      case operation::write: return connection_.send({"SET", work_.next_key(), work_.next_value()}, std::move(then));
       case operation::read: return connection_.send({"GET", work_.next_key()}, std::move(then));
       case operation::transaction:
         connection_.send({"MULTI"}, check);
         for (std::size_t i = 0; i < objects_per_transaction; ++i)
-          connection_.send({"SET", work_.next_key(), value_}, check);
+          connection_.send({"SET", work_.next_key(), work_.next_value()}, check);
         return connection_.send({"EXEC"}, std::move(then));
       case operation::expiring_write:
-        return connection_.send({"SET", work_.next_key(), value_, "EX", lifetime_}, std::move(then));
+        return connection_.send({"SET", work_.next_key(), work_.next_value(), "EX", lifetime_}, std::move(then));
       case operation::watch: return watch();
     }
   }
@@ -66,7 +66,6 @@ private:
   workload work_;
   completed done_;
   std::string waits_for_;
-  std::string value_ = std::string(work_.value_size, 'v');
   std::string lifetime_ = std::to_string(object_lifetime.count());
   resp_connection connection_;
 };
