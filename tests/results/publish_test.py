@@ -54,17 +54,41 @@ class Tables(InScratchFolder):
                                           is_floor=system == "echo")])
         self.assertIn("| higher | 4 | 1 (4.00×; 4.00 to 4.00) | 6 (0.67×; tie: 0.44 to 1.33) | **8** (0.50×; 0.50 to "
                       "0.50) | 99 (", self.generate("tables\n*"))
-        self.assertIn("--:|\n| lower | 4 | a: **1** (4.00×; 4.00 to 4.00) |\n\n", self.generate("figures\nworst"))
+        self.assertIn("--:|\n| lower | lower | 4 | **1** |\n\n", self.generate("figures\nworst"))
 
     def test_no_warning_of_a_round_is_dropped(self) -> None:
         save("a.json", rounds("artillery", 1, 1, generator_cpu=0.3, note="The load generator waited. A view changed.")
              + rounds("etcd", 1, generator_limited=True) + rounds("etcd", 1, generator_limited=False))
-        for kind in ("tables", "figures"):
-            text = self.generate(f"{kind}\n*")
-            self.assertRegex(text, r"1 ops/s‡ .*1 ops/s†")
-            self.assertIn("- † In 1 of these 4 rounds, the load generator was nearly saturated", text)
-            self.assertIn("- ‡ In 2 of these 4 rounds, the load generator waited for a CPU", text)
-            self.assertIn("limit.\n- artillery: A view changed.\n", text)
+        text = self.generate("tables\n*")
+        self.assertRegex(text, r"1 ops/s‡ .*1 ops/s†")
+        self.assertIn("- † In 1 of these 4 rounds, the load generator was nearly saturated", text)
+        self.assertIn("- ‡ In 2 of these 4 rounds, the load generator waited for a CPU", text)
+        self.assertIn("limit.\n- artillery: A view changed.\n", text)
+        self.assertIn("| 1 ops/s | 1 ops/s |\n\n- artillery: A view changed.\n", self.generate("figures\n*"))
+
+    def test_figures_have_one_number_for_each_system_and_a_direction(self) -> None:
+        pause = {"measure": "Pause", "unit": "ms", "better": "lower"}
+        errors = {"measure": "Errors", "unit": "", "better": "lower"}
+        save("a.json", rounds("artillery", 8, 10) + rounds("Valkey", 2, 4, failed=1)
+             + rounds("artillery", 9, 9, **pause) + rounds("etcd", 1, 1, **pause)
+             + rounds("artillery", 1, 1, **errors) + rounds("etcd", 0, 0, **errors))
+        table = ("| Benchmark | Better | artillery | Valkey | etcd |\n|---|--:|--:|--:|--:|\n"
+                 "| Plain words | higher | 9 ops/s | 3 ops/s (2 failed operations) |  |\n"
+                 f"| Pause | lower | 9 ms |  | **1 ms** |\n\n{END}")
+        self.assertIn(table, self.generate("figures\n* | Puts => Plain words\nworst"))
+        self.assertIn(table, self.generate("figures\n* | Puts => Plain words\n* | Pause\nworst"))
+        self.assertIn("has a title, but several measures", self.generate("figures\n* => All", code=1))
+
+    def test_a_throughput_also_gives_a_row_with_its_tail_latency(self) -> None:
+        save("a.json", [row for system, tail in (("artillery", 8000), ("artillery", 9000), ("a", 1000), ("a", 1000))
+                        for row in rounds(system, 5, measure="C: operations per second", percentiles={"99": tail},
+                                          percentile_unit="us")])
+        self.assertIn("| C: p99 latency at full load | 8.5 ms | **1 ms** (8.50×", self.generate("tables\n* | *p99*"))
+
+    def test_a_selector_can_wait_for_the_next_run(self) -> None:
+        save("a.json", rounds("artillery", 1))
+        self.assertIn("does not have these rows", self.generate("tables\nif measured: Reads"))
+        self.assertIn("| Puts | 1 ops/s |", self.generate("tables\nif measured: Reads\nif measured: Writes"))
 
     def test_names_stay_text(self) -> None:
         save("a.json", rounds("artillery", 1, measure=f"a|*b*\n{END}"))

@@ -54,13 +54,24 @@ bool lacked_cpu(const row* round) {
   return round->generator_cpu && !round->generator_limited;
 }
 
-/// The median, and in parentheses the ratio of `ours` to it. It is bold if it is better than ours.
-std::string figure_cell(const series& one, const series* ours = nullptr) {
+/// The median. It is bold if it is better than ours.
+std::string median_cell(const series& one, const series* ours) {
   const row& facts = one.facts();
   const bool repeats_unit = facts.unit == "ops/s" && facts.measure.find("per second") != std::string::npos;
   const std::optional<double> value = one.median();
-  std::string text = as_markdown(repeats_unit && value ? number_text(*value) : median_text(one));
-  if (ours != nullptr && lead_of(one, *ours) > 1) text = "**" + text + "**";
+  const std::string text = as_markdown(repeats_unit && value ? number_text(*value) : median_text(one));
+  return ours != nullptr && lead_of(one, *ours) > 1 ? "**" + text + "**" : text;
+}
+
+/// The median, and any failures.
+std::string plain_cell(const series& one, const series* ours) {
+  const std::string failures = failures_text(one);
+  return median_cell(one, ours) + (failures.empty() ? "" : " (" + as_markdown(failures) + ')');
+}
+
+/// The median with its marks, and in parentheses the ratio of `ours` to it.
+std::string figure_cell(const series& one, const series* ours) {
+  std::string text = median_cell(one, ours);
   if (std::ranges::any_of(one.rounds, was_limit)) text += "†";
   if (std::ranges::any_of(one.rounds, lacked_cpu)) text += "‡";
   std::string compared = ours != nullptr ? ratio_text(ratio(*ours, one)) : "";
@@ -82,10 +93,14 @@ std::vector<const series*> all_series(const std::vector<group>& groups) {
   return found;
 }
 
-/// Explains the marks, and repeats each sentence of the notes that no mark stands for.
-std::vector<std::string> note_lines(const std::vector<const series*>& shown) {
+std::vector<const row*> all_rounds(const std::vector<const series*>& shown) {
   std::vector<const row*> rounds;
   for (const series* one : shown) rounds.insert(rounds.end(), one->rounds.begin(), one->rounds.end());
+  return rounds;
+}
+
+/// Explains the marks.
+std::vector<std::string> mark_lines(const std::vector<const row*>& rounds) {
   std::vector<std::string> lines;
   const auto explain = [&](const std::string& mark, bool (*applies)(const row*), const char* meaning) {
     if (const auto count = std::ranges::count_if(rounds, applies); count != 0)
@@ -94,6 +109,12 @@ std::vector<std::string> note_lines(const std::vector<const series*>& shown) {
   };
   explain("†", was_limit, "was nearly saturated or late, so the system may be faster.");
   explain("‡", lacked_cpu, "waited for a CPU for over a quarter of the time, so it may have been a limit.");
+  return lines;
+}
+
+/// Repeats each sentence of the notes that no mark stands for.
+std::vector<std::string> note_lines(const std::vector<const row*>& rounds) {
+  std::vector<std::string> lines;
   for (const row* round : rounds) {
     for (std::size_t from = 0; from < round->note.size();) {
       const std::size_t end = std::min(round->note.find(". ", from), round->note.size() - 1) + 1;
@@ -135,31 +156,39 @@ std::vector<const series*> our_lines(const comparison& measure) {
   return found;
 }
 
-/// The title and our figure. The system "artillery, Redis protocol" adds "(Redis protocol)" to the title.
-std::vector<std::string> first_cells(const comparison& measure, const series* ours) {
-  if (ours == nullptr) return {as_markdown(measure.title()), ""};
+/// The system "artillery, Redis protocol" adds "(Redis protocol)" to the title.
+std::string title_cell(const std::string& title, const series* ours) {
+  if (ours == nullptr) return as_markdown(title);
   const std::size_t variant = ours->label.find_first_not_of(", ", std::string_view{"artillery"}.size());
-  return {as_markdown(measure.title() + (variant == std::string::npos ? "" : " (" + ours->label.substr(variant) + ')')),
-          figure_cell(*ours)};
+  return as_markdown(title + (variant == std::string::npos ? "" : " (" + ours->label.substr(variant) + ')'));
+}
+
+std::vector<std::string> other_labels(const std::vector<group>& groups) {
+  std::vector<std::string> labels;
+  for (const series* one : all_series(groups)) {
+    if (!one->is_ours()) add_once(labels, one->label);
+  }
+  return labels;
+}
+
+/// Appends a cell for `ours`, and one for each of `others`.
+void add_cells(std::vector<std::string>& line, const comparison& measure, const series* ours,
+               const std::vector<std::string>& others, std::string (*cell_of)(const series&, const series*)) {
+  line.push_back(ours == nullptr ? "" : cell_of(*ours, nullptr));
+  for (const std::string& label : others) {
+    const auto other = std::ranges::find(measure.systems, label, &series::label);
+    line.push_back(other == measure.systems.end() ? "" : cell_of(*other, ours));
+  }
 }
 
 std::string group_table(const group& table) {
-  std::vector<std::string> others;
-  for (const comparison& measure : table.measures) {
-    for (const series& one : measure.systems) {
-      if (!one.is_ours()) add_once(others, one.label);
-    }
-  }
+  const std::vector<std::string> others = other_labels({table});
   text_table lines{{as_markdown(table.name), "artillery"}};
   for (const std::string& label : others) lines.front().push_back(as_markdown(label));
   for (const comparison& measure : table.measures) {
     for (const series* ours : our_lines(measure)) {
-      lines.push_back(first_cells(measure, ours));
-      for (const std::string& label : others) {
-        const auto other = std::find_if(measure.systems.begin(), measure.systems.end(),
-                                        [&](const series& one) { return one.label == label; });
-        lines.back().push_back(other == measure.systems.end() ? "" : figure_cell(*other, ours));
-      }
+      lines.push_back({title_cell(measure.title(), ours)});
+      add_cells(lines.back(), measure, ours, others, figure_cell);
     }
   }
   return markdown_table(lines);
@@ -179,26 +208,25 @@ std::string markdown_tables(const std::vector<group>& groups) {
     const std::vector<group> alone{table};
     const std::vector<const series*> shown = all_series(alone);
     blocks.push_back(markdown_list({setup_line(shown)}) + markdown_list(guarantee_lines(table)) +
-                     markdown_list(note_lines(shown)));
+                     markdown_list(mark_lines(all_rounds(shown))) + markdown_list(note_lines(all_rounds(shown))));
   }
   return join(blocks, "\n");
 }
 
 std::string markdown_figures(const std::vector<group>& groups) {
-  text_table lines{{"Benchmark", "artillery", "Compared with"}};
+  const std::vector<std::string> others = other_labels(groups);
+  text_table lines{{"Benchmark", "Better", "artillery"}};
+  for (const std::string& label : others) lines.front().push_back(as_markdown(label));
   for (const group& table : groups) {
     for (const comparison& measure : table.measures) {
       for (const series* ours : our_lines(measure)) {
-        std::vector<std::string> others;
-        for (const series& one : measure.systems) {
-          if (!one.is_ours()) others.push_back(as_markdown(one.label) + ": " + figure_cell(one, ours));
-        }
-        lines.push_back(first_cells(measure, ours));
-        lines.back().push_back(join(others, "; "));
+        lines.push_back({title_cell(table.name.empty() ? measure.title() : table.name, ours),
+                         measure.facts().better == higher ? "higher" : "lower"});
+        add_cells(lines.back(), measure, ours, others, plain_cell);
       }
     }
   }
-  return join({markdown_table(lines), markdown_list(note_lines(all_series(groups)))}, "\n");
+  return join({markdown_table(lines), markdown_list(note_lines(all_rounds(all_series(groups))))}, "\n");
 }
 
 double lead_of(const series& other, const series& ours) {

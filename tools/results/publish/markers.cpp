@@ -3,17 +3,21 @@
 #include <fnmatch.h>
 
 #include <algorithm>
+#include <cmath>
 #include <sstream>
 #include <stdexcept>
 #include <string_view>
 
 #include "results/publish/markdown.hpp"
+#include "results/report/phrases.hpp"
 
 namespace results {
 namespace {
 
 constexpr std::string_view marker_start = "<!-- results:";
 constexpr std::string_view marker_end = "<!-- end of results -->";
+constexpr std::string_view optional_prefix = "if measured:";
+constexpr std::string_view title_separator = "=>";
 
 void require_one_plain_run(const std::vector<result_file>& files) {
   const auto refuse = [](const std::string& why) { throw std::runtime_error{why + ": run ./dev bench --publish"}; };
@@ -31,6 +35,24 @@ void require_one_plain_run(const std::vector<result_file>& files) {
     if (context.machine != first.machine || context.compiler != first.compiler)
       refuse(both + " are from different machines or compilers");
   }
+}
+
+/// Adds a row with the 99th percentile of each measure "…: operations per second".
+std::vector<result_file> with_tail_latencies(std::vector<result_file> files) {
+  constexpr std::string_view throughput = "operations per second";
+  for (result_file& file : files) {
+    std::vector<row> added;
+    for (const row& rate : file.content.rows) {
+      if (!rate.measure.ends_with(": " + std::string{throughput}) || !rate.percentiles.contains(99)) continue;
+      row& latency = added.emplace_back(rate);
+      latency.measure.replace(rate.measure.size() - throughput.size(), throughput.size(), "p99 latency at full load");
+      latency.value = rate.percentiles.at(99);
+      latency.unit = rate.percentile_unit;
+      latency.better = lower;
+    }
+    file.content.rows.append_range(added);
+  }
+  return files;
 }
 
 /// Returns the parts that are not blank, without the spaces around them.
@@ -59,7 +81,9 @@ comparison with_systems(const comparison& measure, const std::vector<std::string
 }
 
 /// Adds what "GROUP | MEASURE | SYSTEM | SYSTEM…" selects from `all`.
-void add_selected(std::vector<group>& to, const std::vector<group>& all, const std::string& selector) {
+void add_selected(std::vector<group>& to, const std::vector<group>& all, std::string selector) {
+  const bool is_optional = selector.starts_with(optional_prefix);
+  if (is_optional) selector.erase(0, optional_prefix.size());
   std::vector<std::string> patterns = split_trimmed(selector, '|');
   if (patterns.size() < 3) patterns.resize(3, "*");
   const std::vector<std::string> systems{patterns.begin() + 2, patterns.end()};
@@ -73,11 +97,12 @@ void add_selected(std::vector<group>& to, const std::vector<group>& all, const s
       to.back().measures.push_back(kept);
     }
   }
-  if (!unused.empty())
+  if (!unused.empty() && !is_optional)
     throw std::runtime_error{"no row matches '" + patterns[0] + " | " + patterns[1] + " | " + unused.front() + "'"};
 }
 
-/// Adds the pair of systems in which another product leads artillery by the largest factor.
+/// Adds the pair of systems in which another product leads artillery by the largest factor. A figure of 0
+/// gives no factor.
 void add_worst(std::vector<group>& to, const std::vector<group>& all) {
   group worst;
   double largest = 1;
@@ -86,7 +111,7 @@ void add_worst(std::vector<group>& to, const std::vector<group>& all) {
       for (const series& ours : measure.systems) {
         for (const series& other : measure.systems) {
           const double lead = ours.is_ours() && !other.is_ours() ? lead_of(other, ours) : 1;
-          if (lead <= largest) continue;
+          if (lead <= largest || !std::isfinite(lead)) continue;
           largest = lead;
           worst = {table.name, {comparison{{ours, other}}}};
         }
@@ -96,29 +121,49 @@ void add_worst(std::vector<group>& to, const std::vector<group>& all) {
   if (!worst.measures.empty()) to.push_back(worst);
 }
 
+void add_line(std::vector<group>& to, const std::vector<group>& all, const std::string& selector) {
+  selector == "worst" ? add_worst(to, all) : add_selected(to, all, selector);
+}
+
+/// Adds "SELECTOR" or "SELECTOR => TITLE" as a group that is named by the title. Omits `worst` if it is shown already.
+void add_figure(std::vector<group>& to, const std::vector<group>& all, const std::string& line) {
+  const std::size_t separator = line.find(title_separator);
+  const std::string selector = join(split_trimmed(line.substr(0, separator), '\n'), "");
+  std::vector<group> selected;
+  add_line(selected, all, selector);
+  group figure;
+  for (const group& table : selected) figure.measures.append_range(table.measures);
+  const auto has_same_rows = [&figure](const group& shown) {
+    return std::ranges::contains(shown.measures, &figure.measures.front().facts(),
+                                 [](const comparison& measure) { return &measure.facts(); });
+  };
+  if (figure.measures.empty() || (selector == "worst" && std::ranges::any_of(to, has_same_rows))) return;
+  if (separator != std::string::npos) {
+    if (figure.measures.size() > 1) throw std::runtime_error{"'" + selector + "' has a title, but several measures"};
+    figure.name = join(split_trimmed(line.substr(separator + title_separator.size()), '\n'), "");
+  }
+  to.push_back(figure);
+}
+
 /// `marker` has the kind in its first line, and a selector in each further line.
 std::string generate(const std::string& marker, const run_context& context, const std::vector<group>& all) {
   const std::vector<std::string> lines = split_trimmed(marker, '\n');
   const std::string kind = lines.empty() ? "" : lines.front();
   std::vector<group> selected;
-  for (std::size_t i = 1; i < lines.size(); ++i) {
-    if (lines[i] == "worst") {
-      add_worst(selected, all);
-    } else {
-      add_selected(selected, all, lines[i]);
-    }
-  }
+  for (std::size_t i = 1; i < lines.size(); ++i) (kind == "figures" ? add_figure : add_line)(selected, all, lines[i]);
   if (kind == "run") return markdown_run(context);
-  if (kind == "tables") return markdown_tables(selected);
-  if (kind == "figures") return markdown_figures(selected);
-  throw std::runtime_error{"unknown kind '" + kind + "': expected run, tables or figures"};
+  if (kind != "tables" && kind != "figures")
+    throw std::runtime_error{"unknown kind '" + kind + "': expected run, tables or figures"};
+  if (selected.empty() && marker.contains(optional_prefix)) return "The published run does not have these rows.\n";
+  return kind == "tables" ? markdown_tables(selected) : markdown_figures(selected);
 }
 
 }  // namespace
 
 std::string fill_markers(const std::string& name, const std::string& document, const std::vector<result_file>& files) {
   require_one_plain_run(files);
-  const compared_files compared = compare(files);
+  const std::vector<result_file> extended = with_tail_latencies(files);
+  const compared_files compared = compare(extended);
   std::string filled;
   std::string errors;
   std::size_t copied = 0;
