@@ -14,6 +14,9 @@ constexpr std::size_t digits = 16;
 constexpr std::size_t mark_digits = 8;
 constexpr std::string_view genesis_mark = "genesis ";
 constexpr std::string_view waits_text = "waits";
+constexpr char short_list_mark = '=';
+constexpr std::string_view short_alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+constexpr std::size_t short_digits = 11;  // of six bits each, but the first has four
 /// Length of "[0000:0000:0000:0000:0000:0000:0000:0000%4294967295]:65535".
 constexpr std::size_t endpoint_size_max = 58;
 
@@ -50,6 +53,22 @@ std::string_view next_part(std::string_view& text, char separator) {
   const std::string_view part = text.substr(0, end);
   text.remove_prefix(std::min(end + 1, text.size()));
   return part;
+}
+
+std::string short_text(const chain_list& list) {
+  std::string text{short_list_mark};
+  for (const std::uint64_t incarnation : list) {
+    for (std::size_t digit = short_digits; digit-- > 0;) text += short_alphabet[(incarnation >> (6 * digit)) & 63U];
+  }
+  return text;
+}
+
+/// Returns the usual text of a short list; an empty one if it is invalid.
+std::string expand_list(std::string_view text) {
+  chain_list list((text.size() - 1) / short_digits);
+  for (std::size_t i = 0; i < list.size() * short_digits; ++i)
+    list[i / short_digits] = (list[i / short_digits] << 6U) | (short_alphabet.find(text[i + 1]) & 63U);
+  return short_text(list) == text ? to_string(chain_tag{list}) : "";
 }
 
 }  // namespace
@@ -92,6 +111,7 @@ std::optional<replica_tag> parse_replica_tag(std::string_view text) {
 }
 
 std::optional<chain_tag> parse_chain_tag(std::string_view text) {
+  if (text.starts_with(short_list_mark)) return parse_chain_tag(expand_list(text));
   chain_tag tag;
   tag.waits = text == waits_text;
   if (tag.waits) return tag;
@@ -111,6 +131,12 @@ std::optional<chain_tag> parse_chain_tag(std::string_view text) {
   }
   if (tag.list.size() < 2) return std::nullopt;
   return tag;
+}
+
+void shorten_chain_tag(membership::tag_map& tags, std::string_view key) {
+  const auto found = tags.find(std::string{key});
+  if (found == tags.end() || membership::size_of(tags) <= membership::tags_size_max) return;
+  if (const auto tag = parse_chain_tag(found->second); tag && !tag->list.empty()) found->second = short_text(tag->list);
 }
 
 std::size_t chain_tags_size_max(std::size_t expect) noexcept {

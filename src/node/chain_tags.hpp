@@ -41,7 +41,7 @@ struct replica_tag {
 };
 
 /// Incarnations of the listed nodes, from head to tail. Each takes 17 bytes, while an id would take 33: seven of them
-/// must fit into a member's tags.
+/// must fit into a member's tags. See also `shorten_chain_tag`.
 using chain_list = std::vector<std::uint64_t>;
 
 /// The value of `node_config::chain_tag`. Before the chain is founded, it is the list that the node confirmed:
@@ -66,6 +66,13 @@ inline constexpr std::string_view unused_data_text = "stored";
 /// that is 0 or occurs twice, fewer than two replicas, or more than can be expected.
 [[nodiscard]] std::optional<replica_tag> parse_replica_tag(std::string_view text);
 [[nodiscard]] std::optional<chain_tag> parse_chain_tag(std::string_view text);
+
+/// Writes the list in a member's chain tag with 11 bytes for each node, if the tags are too large otherwise.
+/// Releases up to 0.5 cannot read that form, but they refuse the settings that need it.
+void shorten_chain_tag(membership::tag_map& tags, std::string_view key);
+
+/// The user's tags get at least this many bytes with any settings: enough for `zone=northamerica-northeast1-a`.
+inline constexpr std::size_t zone_tag_size = 32;
 
 /// Returns the largest size of these tags for a node with this `expect`, including their keys, as membership counts it.
 [[nodiscard]] std::size_t chain_tags_size_max(std::size_t expect) noexcept;

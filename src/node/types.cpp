@@ -207,8 +207,9 @@ std::string_view to_string(chain_state state) noexcept {
 }
 
 std::size_t node_config::tags_size_max(std::size_t expect, bool has_keys) noexcept {
-  return membership::tags_size_max - detail::chain_tags_size_max(std::min(expect, expect_max)) -
-         (has_keys ? detail::keys_tag_size_max() : 0);
+  const std::size_t own =
+      detail::chain_tags_size_max(std::min(expect, expect_max)) + (has_keys ? detail::keys_tag_size_max() : 0);
+  return std::max(membership::tags_size_max - own, detail::zone_tag_size);  // `shorten_chain_tag` makes that room
 }
 
 std::vector<std::string_view> node_config::reserved_tags(bool has_keys) {

@@ -6,6 +6,7 @@
 #include <system_error>
 
 #include "artillery/node/types.hpp"
+#include "node/chain_tags.hpp"
 #include "node/root_tags.hpp"
 
 namespace artillery::detail {
@@ -18,7 +19,6 @@ struct tags_problem {
 
 /// Returns the bytes that are left for the user's tags.
 [[nodiscard]] inline std::size_t user_tags_size_max(const node_config& config) noexcept {
-  constexpr std::size_t zone_tag_size = 32;
   constexpr std::size_t own_tags_size_min = 112;
   const std::size_t room = node_config::tags_size_max(config.expect, config.keys != nullptr);
   if (config.chains.count == 0) return room;

@@ -94,6 +94,38 @@ TEST_CASE("replica and chain tags of maximum size fit into the tags of a member"
   CHECK(node_config::tags_size_max(7) >= 32);
 }
 
+TEST_CASE("a node of any size can publish its list beside a zone, also with keys, shards and a long address",
+          "[node]") {
+  std::array<std::uint8_t, 16> address{};
+  address.fill(0xee);
+  const std::size_t shards = GENERATE(0U, 256U);
+  const std::string key{shards == 0 ? node_config::chain_tag : root_chain_tag};
+  chain_tag confirmed{{~0ULL}};
+  for (std::size_t expect = 2; expect <= node_config::expect_max; ++expect) {
+    CAPTURE(shards, expect);
+    confirmed.list.push_back(0x9e3779b97f4a7c15ULL * expect);
+    membership::tag_map tags{{"zone", "northamerica-northeast1-a"}};
+    CHECK(membership::size_of(tags) <= node_config::tags_size_max(expect, true));
+    tags.emplace(node_config::replica_tag, to_string(replica_tag{endpoint::v6(address, 65535), ~0ULL, expect, 65535}));
+    tags.emplace(node_config::chain_tag, to_string(confirmed));
+    tags.emplace(node_config::keys_tag, "3fc1 1000");
+    if (shards != 0) publish_as_root(tags, shards, "65535 0 1 0 0");
+    const bool fits = membership::size_of(tags) <= membership::tags_size_max;
+
+    shorten_chain_tag(tags, key);
+    CHECK(membership::size_of(tags) <= membership::tags_size_max);
+    CHECK(parse_chain_tag(tags.at(key)) == confirmed);
+    CHECK((tags.at(key) == to_string(confirmed)) == fits);  // released agents read only that form
+  }
+}
+
+TEST_CASE("a short list is refused unless each of its numbers is complete and valid", "[node]") {
+  CHECK(parse_chain_tag("=AAAAAAAAAABAAAAAAAAAAC") == chain_tag{{1, 2}});
+  for (const char* text : {"=", "=AAAAAAAAAAB", "=AAAAAAAAAABAAAAAAAAAAB", "=AAAAAAAAAABAAAAAAAAAAA",
+                           "=AAAAAAAAAABAAAAAAAAAACA", "=AAAAAAAAAABQAAAAAAAAAC", "=AAAAAAAAAABAAAAAAAAAA*"})
+    CHECK_FALSE(parse_chain_tag(text));
+}
+
 TEST_CASE("a root of any size leaves room for the tag of a zone", "[node]") {
   node_config config;
   config.chains.count = 12;
