@@ -1,6 +1,7 @@
 """One node as a process."""
 
 import json
+import os
 import shutil
 import subprocess
 from collections.abc import Container, Sequence
@@ -26,6 +27,8 @@ class Agent(Process):
         self.id = ""  # set by `wait_for_start`
         self.host, self.port, self.replication_port = "", 0, 0
         self.seeds: list[str] = []
+        # With the default name, it could join the agents of another script, or of the user, through a reused port.
+        self.environment.setdefault("ARTILLERY_CLUSTER", f"test-{os.getpid()}")
 
     @property
     def address(self) -> str:

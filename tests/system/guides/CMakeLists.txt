@@ -30,7 +30,7 @@ if(artillery_has_sqlite AND TARGET artillery_admin)
     COMMAND /usr/bin/python3 "${PROJECT_SOURCE_DIR}/tools/site/reference.py" check "${PROJECT_BINARY_DIR}")
   set_tests_properties("docs: the generated pages match the code" PROPERTIES TIMEOUT 200)
 endif()
-file(GLOB pages CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/docs/*/*.md")
+file(GLOB pages CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/docs/*/*.md" "${PROJECT_SOURCE_DIR}/README.md")
 # A page that gets its first command needs a new test.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${pages})
 foreach(page IN LISTS pages)

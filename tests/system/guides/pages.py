@@ -30,7 +30,8 @@ class Step:
 
 WITH_BLOCK = ("on", "file", "from", "not")
 WITHOUT_BLOCK = ("after", "copy", "lose", "unseen")
-PART = re.compile(r"^<!-- (?P<mark>[^\n]*?) -->$|^ *```(?P<language>[\w+]*)\n(?P<text>.*?)^ *```$", re.M | re.S)
+PART = re.compile(r"^<!-- (?!end of results)(?P<mark>[^\n]*?) -->$"
+                  r"|^ *```(?P<language>[\w+]*)\n(?P<text>.*?)^ *```$", re.M | re.S)
 
 
 def read_mark(place, mark):
@@ -51,7 +52,7 @@ def guides() -> dict[str, pathlib.Path]:
     """Returns the guides by name. A guide is a page of the manual with at least one of the comments."""
     marked = re.compile(rf"^<!-- ({'|'.join(WITH_BLOCK + WITHOUT_BLOCK)}) ", re.M)
     found: dict[str, pathlib.Path] = {}
-    for path in sorted(ROOT.glob("docs/*/*.md")):
+    for path in [*sorted(ROOT.glob("docs/*/*.md")), ROOT / "README.md"]:
         if marked.search(path.read_text()) and found.setdefault(path.stem, path) != path:
             raise Wrong(f"the guides {found[path.stem]} and {path} have the same name; rename one")
     if not found:
