@@ -317,12 +317,12 @@ typedef struct artillery_node artillery_node;
  * - `expect`: number of nodes that form the chain, up to 7; 0 makes this node a client (1)
  * - `needs_chain`: `false`, with `expect` 0, makes the node healthy without a chain (`true`)
  * - `replicas_min`: number of replicas that a write needs (1)
- * - `chains`: number of shards, up to 1,024; `expect` nodes then form the root chain (1)
+ * - `shards` or `chains`: number of shards, up to 1,024; `expect` nodes then form the root chain (1)
  * - `copies`: number of replicas of each shard, up to 7 (`expect`, but at most 3)
  * - `replace_after_ms`: time after which a lost vote, or an absent node's replicas of shards, are replaced (600,000)
  * - `replace_voters`: with `false`, votes follow neither replicas nor zones (`true`)
  * - `leases`: `timed` or `none` (`timed`)
- * - `beat_min_ms`: minimum heartbeat interval (50; 300 with `wan`)
+ * - `heartbeat_min_ms` or `beat_min_ms`: minimum heartbeat interval (50; 300 with `wan`)
  * - `value_size_max`: maximum size of a value (1 MiB)
  * - `large_value_size_max`: maximum size of a value that the command or a C++ client writes in pieces (1 GiB)
  * - `store_bytes_max`: maximum size of all keys and values (0: no limit)
@@ -389,7 +389,7 @@ int artillery_cancel(artillery_node* node, artillery_call call);
 /* ---- objects ---- */
 /* A key has 1 to 1,024 bytes (1,000 with a lifetime). Calls wait for the chain to form, up to their time limit.
  *
- * With the setting "chains", a transaction or a watch must stay within one slot: its keys or its prefix need the same
+ * With the setting "shards", a transaction or a watch must stay within one slot: its keys or its prefix need the same
  * tag, as in "{cart7}/". Otherwise it fails with `ARTILLERY_INVALID_ARGUMENT`. A page of a scan without a tag is not
  * one moment, and its `as_of` is 0. Versions are comparable only within a slot. Events about the chain describe the
  * root chain. To watch all shards, use C++, or the keyspace notifications of an agent. */
@@ -458,9 +458,9 @@ artillery_call artillery_watch(artillery_node* node, const artillery_range* rang
  * object with a session of its own. So two calls for one lock exclude each other even in one thread, and the functions
  * for sessions also take locks. Close each session and lock, also a lost one: a node has at most 16,384.
  *
- * With the setting "chains", an object that ends with a session needs the same tag as the key of that session. */
+ * With the setting "shards", an object that ends with a session needs the same tag as the key of that session. */
 
-/** Opens a session. Sets `session`. `key` matters only with the setting "chains", and may be empty without it. */
+/** Opens a session. Sets `session`. `key` matters only with the setting "shards", and may be empty without it. */
 artillery_call artillery_session_open(artillery_node* node, artillery_bytes key, const artillery_options* options);
 
 /** Waits until the object `key` is absent, and writes it with `value`. Callers get the lock in the order of their

@@ -63,6 +63,14 @@ void set_admin_socket(settings& all, std::string_view text) {
   all.admin.socket = text;
 }
 
+void set_shards(settings& all, std::string_view text) {
+  all.chains.count = number_in<std::size_t>(text);
+}
+
+void set_heartbeat_min(settings& all, std::string_view text) {
+  all.node.beat_min = std::chrono::milliseconds{number_in<std::uint32_t>(text)};
+}
+
 void set_forget_after(settings& all, std::string_view text) {
   using std::chrono::milliseconds;
   constexpr auto representable = static_cast<std::uint64_t>(duration::max() / milliseconds{1});
@@ -122,7 +130,8 @@ constexpr auto known_settings = std::to_array<setting>({
     {"needs_chain", [](settings& all, std::string_view text) { all.node.needs_chain = choice_in(text); }},
     {"replicas_min",
      [](settings& all, std::string_view text) { all.node.replicas_min = number_in<std::size_t>(text); }},
-    {"chains", [](settings& all, std::string_view text) { all.chains.count = number_in<std::size_t>(text); }},
+    {"shards", set_shards},
+    {"chains", set_shards},
     {"copies", [](settings& all, std::string_view text) { all.chains.copies = number_in<std::size_t>(text); }},
     {"replace_after_ms", [](settings& all, std::string_view text) {
        all.node.replace_after = std::chrono::milliseconds{number_in<std::uint32_t>(text)}; }},
@@ -132,10 +141,8 @@ constexpr auto known_settings = std::to_array<setting>({
        all.node.leases =
            choice_in(text, "timed", "none") ? replication::lease_mode::timed : replication::lease_mode::none;
      }},
-    {"beat_min_ms",
-     [](settings& all,
-        std::string_view text) {
-       all.node.beat_min = std::chrono::milliseconds{number_in<std::uint32_t>(text)}; }},
+    {"heartbeat_min_ms", set_heartbeat_min},
+    {"beat_min_ms", set_heartbeat_min},
     {"value_size_max",
      [](settings& all, std::string_view text) { all.node.value_size_max = number_in<std::size_t>(text); }},
     {"large_value_size_max",
@@ -195,7 +202,7 @@ settings read_settings(const char* const* list) {
   for (std::size_t i = 0; list != nullptr && list[i] != nullptr; ++i) apply_setting(all, list[i], i);
   if (all.chains.count == 1 && all.chains.copies != 0)
     throw refusal{ARTILLERY_INVALID_CONFIGURATION,
-                  "copies is for a sharded cluster: set `chains`, too. One chain has `expect` copies"};
+                  "copies is for a sharded cluster: set `shards`, too. One chain has `expect` copies"};
   all.chains.replace_after = all.node.replace_after;
   all.node.chains = chains::layout(all.chains);
   if (const std::string problem = all.node.validate(); !problem.empty())

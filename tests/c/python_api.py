@@ -63,7 +63,8 @@ class Test(unittest.IsolatedAsyncioTestCase):
         first = await self.node(chains=4, copies=2, expect=2, directory=folder + "/a")
         seeds = [first.members()[0].address]
         await self.node(chains=4, copies=2, expect=2, directory=folder + "/b", seeds=seeds)
-        node = await self.node(chains=4, expect=0, seeds=seeds)
+        node = await self.node(shards=4, heartbeat_min_ms=60, expect=0, seeds=seeds)
+        self.assertTrue(await node.delete("k07", timeout=PATIENCE))
         keys = [b"k%02d" % i for i in range(20)]
         await asyncio.gather(*(node.put(key, key, ttl=3600, timeout=PATIENCE) for key in keys))
         self.assertEqual((await first.get("k07", timeout=PATIENCE)).value, b"k07")
@@ -84,7 +85,7 @@ class Test(unittest.IsolatedAsyncioTestCase):
             await anext(await node.watch("k", after=page.as_of))
 
     async def test_wrong_settings_of_chains(self):
-        for settings, cause in (({"copies": 2}, "set `chains`"), ({"chains": 4, "expect": 3}, "directory"),
+        for settings, cause in (({"copies": 2}, "set `shards`"), ({"chains": 4, "expect": 3}, "directory"),
                                 ({"chains": 0}, "1 to 1024"), ({"chains": 2**60}, "1 to 1024")):
             with self.assertRaisesRegex(InvalidArgument, cause):
                 await self.node(**settings)

@@ -7,6 +7,7 @@
 
 #include "catch.hpp"
 #include "command_line/command.hpp"
+#include "config/agent_file.hpp"
 #include "config/agent_options.hpp"
 #include "config/event_script.hpp"
 #include "config/settings.hpp"
@@ -101,6 +102,10 @@ TEST_CASE("both names of a setting are one setting, which is reported by its rel
     CHECK_THAT(mistake_in_file('\n' + name + " = 17"), Catch::Contains("agent.toml:2: --shards: a single agent"));
   }
   CHECK_THAT(mistake_in_file("chains = 4\nshards = 2"), Catch::Contains(":2: shards is already set in line 1"));
+  CHECK(tool::config::manual_name_of("chains") == "shards");
+  CHECK(tool::config::manual_name_of("beat-min") == "heartbeat-min");
+  CHECK(tool::config::manual_name_of("no-leases") == "no-leases");
+  CHECK_THAT(mistake_in_file("cluster-key = a.key"), Catch::Contains("'key'"));
 }
 
 TEST_CASE("a mistake in a configuration file is refused with file, line and remedy", "[tool][config]") {

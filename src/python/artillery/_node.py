@@ -93,11 +93,13 @@ class Node:
             expect: int | None = None,
             needs_chain: bool | None = None,
             replicas_min: int | None = None,
+            shards: int | None = None,
             chains: int | None = None,
             copies: int | None = None,
             replace_after_ms: int | None = None,
             replace_voters: bool | None = None,
             leases: str | None = None,
+            heartbeat_min_ms: int | None = None,
             beat_min_ms: int | None = None,
             value_size_max: int | None = None,
             large_value_size_max: int | None = None,
@@ -216,6 +218,8 @@ class Node:
         outcome = await self._calls.call("erase", to_bytes(key), timeout_ms=milliseconds(timeout, "timeout"),
                                          **_condition(if_version, False))
         return bool(outcome.result.applied)
+
+    delete = erase
 
     async def transact(self, transaction: Transaction, *, timeout: float | None = None) -> TransactionResult:
         """Applies a transaction: all or nothing, exactly once."""

@@ -89,6 +89,8 @@ class SharedState:
         """Erasing an absent key succeeds."""
         await self._calls.call("state_erase", to_bytes(key))
 
+    delete = erase
+
     async def write(self, changes: Mapping[str, Data | None] | Mapping[bytes, Data | None], *,
                     ttl: float | None = None) -> None:
         """Changes several keys as one. The value None erases a key. The keys that it sets expire after `ttl`."""

@@ -172,6 +172,8 @@ class Transaction:
         """Its number is 1 if the object existed."""
         return self._with(5, key)
 
+    delete = erase
+
     def add(self, key: Data, amount: int) -> Transaction:
         """Adds to a counter in decimal digits. Its number is the sum."""
         return self._with(6, key, number=in_range(amount, "the amount", -2**63, 2**63 - 1))

@@ -31,9 +31,10 @@ exit_code run(const config_check_options& options) {
   output::listing shown;
   for (const auto& [name, line] : read.config.lines) {
     settings[name] = read.config.values.at(name);
-    for (const std::string& value : read.config.values.at(name)) shown.add(name, value);
+    for (const std::string& value : read.config.values.at(name)) shown.add(config::manual_name_of(name), value);
   }
-  for (const std::string& name : read.config.overridden) shown.add(name, "(overridden by the command line)");
+  for (const std::string& name : read.config.overridden)
+    shown.add(config::manual_name_of(name), "(overridden by the command line)");
   output::print(options.format, {{"valid", true}, {"settings", settings}, {"overridden", read.config.overridden}},
                 output::printable(options.file) + " is valid\n" + shown.text());
   return exit_code::done;

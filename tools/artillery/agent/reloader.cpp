@@ -17,7 +17,8 @@ using setting_names = std::vector<std::string>;
 
 std::string listed(const std::string& heading, const setting_names& names) {
   std::string text;
-  for (const std::string& name : names) text += (text.empty() ? ". " + heading + ": " : ", ") + name;
+  for (const std::string& name : names)
+    text += (text.empty() ? ". " + heading + ": " : ", ") + config::manual_name_of(name);
   return text;
 }
 

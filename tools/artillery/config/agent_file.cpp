@@ -193,6 +193,12 @@ std::string setting_of(const std::string& option) {
   return found == nullptr ? "" : setting_name(*found);
 }
 
+std::string manual_name_of(const std::string& setting) {
+  const agent_definitions known{true};
+  const CLI::Option* found = known.agent->get_option_no_throw("--" + setting);
+  return found == nullptr ? setting : found->get_lnames().front();
+}
+
 failure located(const config_source& source, const failure& failed) {
   const std::string text = failed.what();
   for (std::size_t at = text.find("--"); at != std::string::npos; at = text.find("--", at + 2)) {

@@ -16,6 +16,9 @@ namespace tool::config {
 /// no such option.
 [[nodiscard]] std::string setting_of(const std::string& option);
 
+/// The reverse: returns the name that the manual uses for a setting of `config_source`.
+[[nodiscard]] std::string manual_name_of(const std::string& setting);
+
 /// Adds file and line to a failure if its text names an option, such as `--bind`, that is set in the file.
 [[nodiscard]] failure located(const config_source& source, const failure& failed);
 

@@ -12,8 +12,12 @@ namespace tool {
 namespace {
 
 /// What users of Redis, etcd, Consul and Serf type. The nearest spelling would mislead: that of `set` is `get`.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 5> words_of_other_tools{
-    {{"set", "put"}, {"rm", "delete"}, {"join", "seed"}, {"retryjoin", "seed"}, {"datadir", "dir"}}};
+constexpr std::array<std::pair<std::string_view, std::string_view>, 6> words_of_other_tools{{{"set", "put"},
+                                                                                             {"rm", "delete"},
+                                                                                             {"join", "seed"},
+                                                                                             {"retryjoin", "seed"},
+                                                                                             {"datadir", "dir"},
+                                                                                             {"clusterkey", "key"}}};
 
 /// Removes what people write in several ways: case, dashes and underscores.
 std::string letters_of(std::string_view text) {
