@@ -52,8 +52,8 @@ struct config {
 /// Lifetime: the server and the node may be moved or destroyed in any order, also during a request. Destroy both before
 /// their execution context. Both destructors wait for a handler of the server that runs on another thread, so do not
 /// hold a mutex there that your log sink or store takes. A moved-from server can only be destroyed or assigned to.
-/// Do not destroy an `io_context` that runs their handlers before every call of its `run` has returned. A command whose
-/// request is interrupted exits with code 3, or 5 if a write may have been applied. Its lock expires after its TTL.
+/// Let `run` of their `io_context` return for lack of work before you destroy that. A command whose request is
+/// interrupted exits with code 3, or 5 if a write may have been applied. Its lock expires after its TTL.
 class server {
 public:
   /// The name by which Asio finds the type of `get_executor`.

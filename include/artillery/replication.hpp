@@ -379,7 +379,7 @@ public:
   client(client&& other) noexcept;
   client& operator=(client&& other) noexcept;
   /// @}
-  /// Cancels all operations. A write that was sent may still take effect.
+  /// Ends all operations. A write that was sent ends with `errc::outcome_unknown`, since it may still take effect.
   ~client();
 
   /// Returns the executor on which completion handlers run, unless they have one of their own.

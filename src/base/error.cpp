@@ -23,7 +23,7 @@ const char* describe_data_model(errc code) noexcept {
     case errc::store_full:
       return "the chain's memory limit is reached, and nothing was changed: delete keys, or raise store_bytes_max "
              "(artillery agent --memory-max) at all replicas; `artillery status` names the limit";
-    case errc::machine_failed: return "the state machine has failed: see the status of its log";
+    case errc::machine_failed: return "the state machine is not available: see the status of its log";
     case errc::log_moved: return "the log does not end at the expected index: read the newer entries, and try again";
     case errc::not_leader:
       return "this node does not lead the log in that term: use the leader, or get a new term from async_lead";
@@ -109,8 +109,8 @@ const char* describe(errc code) noexcept {
     case errc::keys_required:
       return "the peer has a cluster key, but this node has none: start this node with the key file of the cluster";
     case errc::unproven_peer:
-      return "the peer did not prove that it has the cluster key: it has none, or refuses this connection; its log "
-             "names the cause";
+      return "the peer did not prove that it has the cluster key: it has none, refuses this connection, or the "
+             "network loses packets. See its log";
     case errc::connected_to_itself: return "the connection leads back to the object that opened it";
     case errc::certificate_expired:
       return "a certificate has expired or is not valid yet: renew it, or correct the clocks of both hosts";

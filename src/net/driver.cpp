@@ -79,6 +79,7 @@ struct driver_base::state final : stream_hub::observer {
   }
 
   void stream_link(const connection& which, link_state link) override {
+    if (link == link_state::up) cut_off.end(which.peer);
     self.input([&](time_point now) { self.core_link(which, link, now); });
   }
 

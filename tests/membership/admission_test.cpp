@@ -1,3 +1,5 @@
+#include <stdexcept>
+
 #include "membership/recorder.hpp"
 
 using namespace bench;
@@ -151,6 +153,14 @@ TEST_CASE("an accepted member with an outdated boot number still receives the me
   CHECK_FALSE(t.out.frames.empty());
   t.receive(p.at, membership::announce{}, {of_version(p, "2")});
   CHECK_FALSE(t.out.all<membership::gossip>().empty());
+}
+
+TEST_CASE("an exception of config.accept is reported as a mistake of the program", "[membership][admission]") {
+  membership::config config = membership::config::lan();
+  config.accept = [](const membership::member&) -> bool { throw std::out_of_range{"no version"}; };
+  table t{config};
+  CHECK_THROWS_WITH(exchange(t, of_version(make_peer(1), "2")),
+                    Catch::Contains("`accept` has thrown an exception (no version)"));
 }
 
 TEST_CASE("without config.accept every member is accepted", "[membership][admission]") {

@@ -1,4 +1,5 @@
 // Tests what a node reports about mistakes in the configuration of its cluster.
+#include <linux/magic.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -9,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "net/file/durable_file.hpp"
 #include "node/node_world.hpp"
 #include "support/scratch_directory.hpp"
 
@@ -186,6 +188,11 @@ TEST_CASE("a chain at its memory limit refuses writes and says why, and accepts 
   CHECK_FALSE(put("b"));
   CHECK(containing(logged, "writes are refused") == 1);
   CHECK(containing(logged, "is free again") == 1);
+}
+
+TEST_CASE("NFS is a danger to a directory, and a local disk is none", "[node][warnings]") {
+  CHECK_THAT(std::string{net::danger_of_file_system(NFS_SUPER_MAGIC)}, Catch::StartsWith("is on NFS"));
+  CHECK(net::danger_of_file_system(EXT4_SUPER_MAGIC).empty());
 }
 
 TEST_CASE("a node whose directory is in memory says that it loses its data with the machine", "[node][warnings]") {

@@ -33,6 +33,8 @@ std::string explain_for_message(std::error_code error) {
   if (error == errc::timed_out) return "the member did not confirm the message in time; it may or may not have arrived";
   if (error == errc::outcome_unknown)
     return "the member left or failed before it confirmed the message; it may or may not have arrived";
+  if (error == errc::invalid_argument)
+    return "the member is this node itself, or the topic is too long: send to another member, or shorten the topic";
   if (error == errc::would_overflow)
     return "too many messages are unconfirmed, and this one was not sent: set wait_for_room, or send fewer at a time";
   return {};

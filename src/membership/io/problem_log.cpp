@@ -69,8 +69,8 @@ void problem_log::log_silent_seed(const endpoint& at, const std::string& seed, t
   // If the seed has another cluster key, the log has that already.
   if (network_.lacks_common_key(at) || !silent_seeds_.is_news(at, now)) return;
   warn("no node answers at the seed " + seed +
-       ": check the address, whether a node runs there, and whether firewalls pass TCP and "
-       "UDP to it. It is tried again until it answers");
+       ": check the address, whether a node runs there, and whether firewalls pass TCP and UDP to it. A member whose "
+       "`accept` rejects this node is silent, too. It is tried again until it answers");
 }
 
 void problem_log::log_unconfirmed(std::size_t present) const {

@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include <functional>
+#include <string>
 #include <utility>
 
+#include "artillery/error.hpp"
 #include "base/assert.hpp"
+#include "base/failure.hpp"
 #include "membership/mutant.hpp"
 #include "membership/retention.hpp"
 
@@ -30,8 +33,20 @@ bool says_other(const facts& now, const facts& before) {
   return now.tags != before.tags || now.name != before.name || now.at != before.at;
 }
 
+/// Ends the module with an error that blames the program's function, and not the library.
+class accept_failure final : public detail::failure {
+public:
+  explicit accept_failure(const std::string& cause)
+      : failure{make_error_code(errc::invalid_configuration)},
+        text_{"the function `accept` has thrown an exception (" + cause + "). Let it return false instead"} {}
+  [[nodiscard]] const char* what() const noexcept override { return text_.c_str(); }
+
+private:
+  std::string text_;
+};
+
 /// Claims about failed and left members are accepted without asking `config::accept`.
-bool may_be_known(const claim& heard, const config& settings) {
+bool may_be_known(const claim& heard, const config& settings) try {
   if (!settings.accept || heard.facts == nullptr || heard.state >= member_state::failed) return true;
   return settings.accept({.id = heard.about,
                           .name = heard.facts->name,
@@ -40,6 +55,10 @@ bool may_be_known(const claim& heard, const config& settings) {
                           .incarnation = heard.incarnation,
                           .state = heard.state,
                           .tags = heard.facts->tags});
+} catch (const std::exception& thrown) {
+  throw accept_failure{thrown.what()};
+} catch (...) {
+  throw accept_failure{"of an unknown type"};
 }
 
 bool may_become(const member_row& row, const claim& heard, const config& settings) {

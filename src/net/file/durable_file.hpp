@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <span>
 #include <string>
@@ -56,8 +57,10 @@ namespace artillery::net {
 /// Returns what to do about a disk error. Empty if the error explains itself.
 [[nodiscard]] std::string_view remedy_for_disk(std::error_code error) noexcept;
 
-/// Returns whether the file system of this path is only in memory: nothing in it survives a restart of the machine.
-[[nodiscard]] bool is_in_memory(const std::string& path) noexcept;
+/// Returns why the file system of this path can lose data, and what to do: "is in memory, …". Empty for all others.
+[[nodiscard]] std::string_view danger_of_file_system(const std::string& path) noexcept;
+/// Likewise for a `statfs::f_type`.
+[[nodiscard]] std::string_view danger_of_file_system(std::uint64_t type) noexcept;
 
 /// Creates a directory and its missing parents, so that they survive a power failure. Only this user can enter the
 /// directory, if it is new.

@@ -216,9 +216,18 @@ bool is_disk_full(std::error_code error) noexcept {
   return error == std::errc::no_space_on_device || (is_of_system && error.value() == EDQUOT);
 }
 
-bool is_in_memory(const std::string& path) noexcept {
+std::string_view danger_of_file_system(std::uint64_t type) noexcept {
+  if (type == TMPFS_MAGIC || type == RAMFS_MAGIC)
+    return "is in memory, not on a disk: a restart of the host removes the data in it. Use a directory on a disk";
+  if (type == NFS_SUPER_MAGIC)
+    return "is on NFS, which releases its lock after an outage, so a second process could damage the data. Use a local "
+           "disk or a network block device";
+  return {};
+}
+
+std::string_view danger_of_file_system(const std::string& path) noexcept {
   struct statfs about{};
-  return ::statfs(path.c_str(), &about) == 0 && (about.f_type == TMPFS_MAGIC || about.f_type == RAMFS_MAGIC);
+  return ::statfs(path.c_str(), &about) == 0 ? danger_of_file_system(static_cast<std::uint32_t>(about.f_type)) : "";
 }
 
 std::error_code make_directories(const std::string& path) {

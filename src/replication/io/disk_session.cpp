@@ -45,11 +45,8 @@ chain_disk::progress disk_session::track_reading(std::function<void()> takes_lon
 void disk_session::end_reading(const disk_problem& problem) {
   percent_read_ = problem ? percent_max : percent_of_files;
   if (problem) return;
-  if (net::is_in_memory(directory_)) {
-    log_(log_level::warning, "the directory " + directory_ +
-                                 " is in memory, not on a disk: a restart of the host removes the data in it. Use a "
-                                 "directory on a disk");
-  }
+  if (const std::string_view danger = net::danger_of_file_system(directory_); !danger.empty())
+    log_(log_level::warning, "the directory " + directory_ + ' ' + std::string{danger});
   if (disk_->found().torn_bytes != 0) {
     log_(log_level::warning,
          "the log in " + directory_ +

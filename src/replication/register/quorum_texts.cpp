@@ -16,9 +16,9 @@ std::string explanation_of(const voter_alarm& alarm) {
              "nodes, remove the directories of all voters, and bootstrap the chain again with one list";
     case voter_alarm::kind::lost:
       return voter +
-             " is not the one that the chain lists: its directory was lost or replaced, and its vote with it. The "
-             "chain "
-             "works as long as the other voters are a majority. Let this node or another one vote in its place before "
+             " is not the one that the chain lists: its directory was lost or replaced, and its vote with it, or it "
+             "has joined a recovered chain. The chain works as long as the other voters are a majority. Let this node "
+             "or another one vote in its place before "
              "another voter is lost (artillery chain replace, or async_change_voter)";
     case voter_alarm::kind::voters_disagree:
       return voter +

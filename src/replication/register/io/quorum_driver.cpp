@@ -444,7 +444,10 @@ void quorum_driver::exchanged(std::error_code error, std::string kept) {
 }
 
 void quorum_driver::handle(quorum_alarm what) {
-  log(log_level::error, what.explanation);
+  // The replacement of a disk and a recovery cause these two, and the chain repairs both.
+  const bool is_routine =
+      what.why == quorum_alarm::reason::voter_lost || what.why == quorum_alarm::reason::voters_disagree;
+  log(is_routine ? log_level::warning : log_level::error, what.explanation);
   events.push(std::move(what));
 }
 
