@@ -29,6 +29,7 @@ artillery_library(admin
     reports/log_monitors.cpp
     reports/report.cpp
     reports/state_times.cpp
+    reports/tolerance.cpp
     requests/backup_request.cpp
     requests/chain_request.cpp
     requests/changes_request.cpp

@@ -328,9 +328,9 @@ bool core::take_rows(request_id request, const table_reply& reply, step& at) {
   return copy_.on_read(request, reply, usable, at);
 }
 
-void core::halt(std::string why, step& at) {
+void core::halt(std::string why, step& at, log_level level) {
   halt_ = std::move(why);
-  at.log(log_level::error, halt_);
+  at.log(level, halt_);
   at.act(action::halt{});
   authority_.reset(at);
   replicas_.halt(at);
@@ -343,12 +343,13 @@ void core::halt_for_rebuild(std::uint64_t lost, step& at) {
   const std::uint64_t own = guard_.cluster();
   if (lost == 0 || (own != 0 && own != lost && !detail::is_rebuilt_from(lost, own))) return;
   if (!detail::is_rebuilt_from(halted_for_, lost)) halted_for_ = lost;
-  if (halt_.empty()) halt(lost_table("a rebuild of the placement table has begun, and has not finished"), at);
+  if (halt_.empty())
+    halt(lost_table("a rebuild of the placement table has begun, and has not finished"), at, log_level::warning);
 }
 
 /// Replicas and clients begin in a rebuilt table as after a restart of the node; those in memory, as after a force.
 void core::resume(step& at) {
-  if (halt_.empty()) halt("the placement table was lost", at);
+  if (halt_.empty()) halt("the placement table was lost", at, log_level::warning);
   halt_.clear();
   authority_.reset(at);
   copy_ = {};

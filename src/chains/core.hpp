@@ -101,7 +101,7 @@ public:
 private:
   [[nodiscard]] bool take_replies(step& at);
   [[nodiscard]] bool take_rows(request_id request, const table_reply& reply, step& at);
-  void halt(std::string why, step& at);
+  void halt(std::string why, step& at, log_level level = log_level::error);
   void halt_for_rebuild(std::uint64_t lost, step& at);
   void resume(step& at);
   void update_rebuild(step& at);

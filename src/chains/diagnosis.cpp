@@ -63,7 +63,11 @@ std::map<node_id, host_status> hosts_of(const table_rows& table, const host_list
   for (auto& [id, each] : all) {
     each.id = id;
     each.is_present = hosts.is_present(id);
-    if (const host_list::host* const known = hosts.find(id)) each.name = known->name;
+    each.is_leaving = hosts.is_leaving(id);
+    if (const host_list::host* const known = hosts.find(id)) {
+      each.name = known->name;
+      each.runs = known->runs;
+    }
   }
   return all;
 }
@@ -168,8 +172,29 @@ std::string drain_commands(const status& known, Predicate is_meant) {
   return commands;
 }
 
+/// Whether a shard has its only copies at this node and other absent ones.
+bool has_last_copy(const status& known, const node_id& node) {
+  return std::ranges::any_of(
+      known.chains, [&](const chain_status& each) { return each.copies == 0 && has_replica_at(each.view, node); });
+}
+
+/// A drain gives up the data of an absent node, so it is no advice for the last copy. A node that leaves needs none.
 std::string drain_commands(const status& known) {
-  return drain_commands(known, [](const node_id&) { return true; });
+  return drain_commands(known, [&known](const node_id& each) {
+    return !has_last_copy(known, each) && !std::ranges::find(known.hosts, each, &host_status::id)->is_leaving;
+  });
+}
+
+/// Names the first few nodes for which `holds` is true. Empty if there is none.
+template <class Predicate>
+std::string name_hosts(const status& known, Predicate holds) {
+  std::string names;
+  for (const host_status& each : known.hosts) {
+    if (!holds(each) || names.size() >= 200) continue;
+    names += (names.empty() ? "" : ", ") + (each.name.empty() ? to_short_string(each.id) : each.name);
+    if (each.runs && !each.is_present) names += " (it runs, but cannot hold replicas)";
+  }
+  return names;
 }
 
 /// Follows the advice to start more nodes. Empty unless a drain would give some chain another replica.
@@ -232,33 +257,87 @@ std::string why_not_to_stop(const status& known, std::size_t replicas_min) {
   return lacking.empty() ? lacking : "fewer than " + std::to_string(known.copies) + " replicas serve " + lacking;
 }
 
-void warn_of_placement(const settings& own, const placement& loads, status& into) {
-  std::set<std::string> zones;
-  std::size_t usable = 0;
-  std::string absent;
-  for (const host_status& each : into.hosts) {
-    if (each.is_present && !each.is_draining) zones.insert(each.zone);
-    if (each.is_present && !each.is_draining) ++usable;
-    if (!each.is_present && each.replicas != 0 && absent.size() < 200)
-      absent += (absent.empty() ? "" : ", ") + (each.name.empty() ? to_short_string(each.id) : each.name);
+bool is_missed(const host_status& node) noexcept {
+  return !node.is_present && !node.is_leaving && node.replicas != 0;
+}
+
+void warn_of_too_few_nodes(std::size_t usable, std::size_t needed, status& into) {
+  const std::string broken =
+      name_hosts(into, [](const host_status& each) { return each.runs && !each.is_present && !each.is_leaving; });
+  const std::string absent = name_hosts(into, [](const host_status& each) { return is_missed(each) && !each.runs; });
+  const std::string remedy = !broken.empty()   ? "Repair " + broken + ", or start more nodes"
+                             : !absent.empty() ? "Start " + absent + " again, or start more nodes"
+                                               : "Start more nodes";
+  detail::finding_sink{into.health.findings}.add(finding_code::too_few_nodes,
+                                                 "too few nodes: all copies need " + std::to_string(needed) + ", and " +
+                                                     std::to_string(usable) + " are present and not drained",
+                                                 remedy + advise_drain(into));
+}
+
+/// Each node measures the absence by itself, so the planner's time can differ a little.
+std::string describe_countdown(const settings& own, const host_list& hosts, const status& known, time_point now) {
+  time_point first = now;
+  for (const host_status& each : known.hosts) {
+    if (is_missed(each) && !has_last_copy(known, each.id)) first = std::min(first, hosts.absent_since(each.id));
   }
-  const std::size_t needed = nodes_needed(own.count, into.copies);
+  const auto left = std::chrono::ceil<std::chrono::seconds>(own.replace_after - (now - first)).count();
+  if (left <= 0) return "now";
+  return left < 120 ? "in " + std::to_string(left) + " s" : "in about " + std::to_string((left + 30) / 60) + " min";
+}
+
+void warn_of_absent_nodes(const settings& own, const table_rows& table, const host_list& hosts, time_point now,
+                          status& into) {
   const detail::finding_sink found{into.health.findings};
+  const auto is_needed = [&into](const host_status& each) { return is_missed(each) && has_last_copy(into, each.id); };
+  if (const std::string needed = name_hosts(into, is_needed); !needed.empty())
+    found.add(finding_code::nodes_absent, "these nodes are absent, and have the only copies of some shards: " + needed,
+              "Start them again, with their directories");
+  const std::string absent =
+      name_hosts(into, [&](const host_status& each) { return is_missed(each) && !is_needed(each); });
+  if (absent.empty()) return;
   const std::string drains = drain_commands(into);
-  if (usable < needed) {
-    found.add(finding_code::too_few_nodes,
-              "too few nodes: all copies need " + std::to_string(needed) + ", and " + std::to_string(usable) +
-                  " are present and not drained",
-              "Start more nodes" + advise_drain(into));
-  } else if (loads.is_frozen()) {
+  if (drains.empty()) {
+    found.add(finding_code::nodes_absent, "these nodes are absent and drained: " + absent,
+              "Wait for their replicas to move");
+  } else if (placement{table, hosts, now - own.replace_after}.is_frozen()) {
     found.add(finding_code::nodes_absent,
               "a third of the nodes or more are absent, so replicas move only for repairs: " + absent,
               "Start them, or give them up with " + drains);
-  } else if (!absent.empty()) {
-    found.add(finding_code::nodes_absent, "these nodes are absent, and are replaced if they stay away: " + absent,
-              drains.empty() ? "They are drained: wait for their replicas to move"
-                             : "To replace them at once, run " + drains);
+  } else {
+    found.add(finding_code::nodes_absent,
+              "these nodes are absent, and are replaced " + describe_countdown(own, hosts, into, now) + ": " + absent,
+              "Start them, or replace them at once with " + drains);
   }
+}
+
+/// One node that leaves is routine. If all of a shard do, no replica remains unless another node takes the data.
+void warn_of_departures(const host_list& hosts, status& into) {
+  const auto leaves = [&hosts](const replication::member& each) { return hosts.is_leaving(each.id.node); };
+  const std::string names = name_chains(into, [&](const chain_status& each) {
+    return into.copies > 1 && each.copies != 0 && std::ranges::all_of(each.view.replicas, leaves);
+  });
+  if (names.empty()) return;
+  detail::finding_sink{into.health.findings}.add(
+      finding_code::leaving, "all replicas of " + names + " are leaving",
+      "Unless the whole cluster is meant to stop, let them run until other nodes have taken their copies");
+  into.health.findings.back().severity = finding_severity::warning;
+}
+
+void warn_of_placement(const settings& own, const table_rows& table, const host_list& hosts, time_point now,
+                       status& into) {
+  std::set<std::string> zones;
+  std::size_t usable = 0;
+  for (const host_status& each : into.hosts) {
+    if (each.is_present && !each.is_draining) zones.insert(each.zone);
+    if (each.is_present && !each.is_draining) ++usable;
+  }
+  if (const std::size_t needed = nodes_needed(own.count, into.copies); usable < needed) {
+    warn_of_too_few_nodes(usable, needed, into);
+  } else {
+    warn_of_absent_nodes(own, table, hosts, now, into);
+  }
+  warn_of_departures(hosts, into);
+  const detail::finding_sink found{into.health.findings};
   if (zones.size() > 1 && zones.contains("")) {
     found.add(finding_code::zones_insufficient, "some nodes lack the tag `zone`, and count as one more zone",
               "Set it at all nodes");
@@ -314,7 +393,7 @@ status status_of(const settings& own, const table_rows& table, const host_list& 
                             "To change the number, run `artillery resize N`");
   examine_stalls(table, hosts, known.health.findings);
   warn_of_outsiders(table, hosts, now, known);
-  if (!own.id.is_none()) warn_of_placement(own, placement{table, hosts, now - own.replace_after}, known);
+  if (!own.id.is_none()) warn_of_placement(own, table, hosts, now, known);
   return known;
 }
 

@@ -1,10 +1,13 @@
 #include "chains/pending_changes.hpp"
 
 #include <algorithm>
+#include <set>
+#include <vector>
 
 #include "chains/knobs.hpp"
 #include "chains/mutant.hpp"
 #include "chains/placement/placement.hpp"
+#include "chains/rebuild/rebuild_checks.hpp"
 #include "node/diagnosis/findings.hpp"
 
 namespace artillery::chains {
@@ -22,14 +25,12 @@ std::string explain_stall(stall_cause cause, const host_list::host& node) {
   return "its copy stops, or starts over again and again";
 }
 
-/// The shards keep the place of an absent node for `replace_after`, so nothing may be moving.
-std::string explain_absent_nodes(const table_rows& table, const host_list& hosts) {
-  std::string text;
-  for (const auto& [id, row] : table.nodes) {
-    if (!hosts.is_present(id) && !row.is_draining && !chains_wanted_at(table, id).empty())
-      text += "; " + hosts.name_of(id) + " is absent: start it, or drain it if it will not return";
-  }
-  return text;
+/// A shard keeps the place of a node that is absent, or cannot take its copy now. Nothing moves meanwhile.
+bool is_awaited(const node_id& node, const replication::view& chain, const table_rows& table, const host_list& hosts) {
+  const auto row = table.nodes.find(node);
+  if (hosts.is_leaving(node) || (row != table.nodes.end() && row->second.is_draining)) return false;
+  return !hosts.is_present(node) ||
+         (!has_replica_at(chain, node) && hosts.find(node)->tag.fitness >= host_fitness::cannot_join);
 }
 
 }  // namespace
@@ -50,9 +51,16 @@ std::string pending_changes(const settings& own, const table_rows& table, const 
   std::size_t lacking = 0;
   std::size_t moving = 0;
   std::size_t heads = 0;
+  std::size_t waiting = 0;
+  std::set<node_id> awaited;
   for (const auto& [chain, row] : table.views) {
     const wanted_row& wanted = table.wanted_of(chain);
-    if (row.view.replicas.size() < table.cluster.copies) {
+    std::vector<node_id> absent = wanted.nodes;
+    std::erase_if(absent, [&](const node_id& each) { return !is_awaited(each, row.view, table, hosts); });
+    if (!absent.empty() && row.view.learners.empty()) {
+      ++waiting;
+      awaited.insert(absent.begin(), absent.end());
+    } else if (row.view.replicas.size() < table.cluster.copies) {
       ++lacking;
     } else if (wanted.nodes.size() != table.cluster.copies || !is_in_place(row.view, wanted) ||
                std::ranges::any_of(wanted.nodes, must_go)) {
@@ -67,13 +75,14 @@ std::string pending_changes(const settings& own, const table_rows& table, const 
       text += (text.empty() ? "" : "; ") + what + ' ' + std::to_string(count) + " of " + std::to_string(own.count) +
               " shards";
   };
+  add(waiting, "waiting for " + name_nodes(awaited, hosts) + " in");
   add(lacking, "adding replicas to");
   add(moving, "moving or dropping replicas of");
   add(heads, "changing the head of");
   const placement loads{table, hosts, now - own.replace_after, now - knobs::unfit_patience.value()};
   if (const space_shortage lacking_space = loads.shortage(); lacking_space.copies != 0)
     text += "; " + explain_shortage(lacking_space);
-  if (!text.empty()) return text + explain_absent_nodes(table, hosts);
+  if (!text.empty()) return text;
   for (const auto& [id, each] : hosts.all()) {
     const bool joins = each.tag.cluster == table.cluster.id || (each.tag.cluster == 0 && !table.cluster.is_alone);
     if (each.is_present && joins && !table.nodes.contains(id)) return "adding the node " + hosts.name_of(id);

@@ -246,6 +246,8 @@ void node_core::update(node_facts facts, node_output& out) {
   report_.size = step.known_size;
   report_.pending = step.pending;
   report_.is_going = leave_.is_going();
+  report_.leaving = others_leaving_;
+  if (leave_.is_requested()) report_.leaving.insert(settings_.id);
   if (!stop_check_.is_idle()) check_stops(step);
   sequence_.take_results(step);
   peers_.send_questions(step);
@@ -359,6 +361,7 @@ void node_core::publish_tags(node_step& step) {
     tags.insert_or_assign(std::string{node_config::chain_tag}, to_string(chain_tag{.list = {}, .waits = true}));
   if (settings_.chains != 0) publish_as_root(tags, settings_.chains, chains_tag_);
   if (step.facts.keys) tags.insert_or_assign(std::string{node_config::keys_tag}, to_string(*step.facts.keys));
+  shorten_chain_tag(tags, settings_.chains == 0 ? node_config::chain_tag : root_chain_tag);
   // A node without a replica has no space reserved for this tag.
   if (!settings_.has_replica() && membership::size_of(tags) > membership::tags_size_max)
     tags.erase(std::string{node_config::chain_tag});

@@ -100,7 +100,9 @@ TEST_CASE("a node whose stores cannot be opened counts as absent, and takes repl
     return std::make_shared<memory_store>();
   };
   all.start("d");
-  const auto is_named = [](const std::string& each) { return each.find("stay away: d") != std::string::npos; };
+  const auto is_named = [](const std::string& each) {
+    return each.contains(": d (it runs, but cannot hold replicas)");
+  };
   all.wait_for("a", [&](const status& known) { return std::ranges::any_of(known.warnings, is_named); });
   CHECK(all.read("d", key_in(0, 2)) == "kept");
 

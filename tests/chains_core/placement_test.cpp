@@ -251,7 +251,7 @@ TEST_CASE("a node that returns in time keeps its replicas", "[chains][placement]
   require_rest(fleet);
   fleet.set_present(away, false);
   for (int tick = 0; tick < 10; ++tick) fleet.tick();
-  CHECK_THAT(advice_of(fleet), Contains("these nodes are absent") && Contains("n1"));
+  CHECK_THAT(advice_of(fleet), Contains("these nodes are absent, and are replaced in ") && Contains("n1"));
   fleet.set_present(away, true);
   require_rest(fleet);
   CHECK(fleet.moves() == 0);
@@ -336,6 +336,18 @@ TEST_CASE("a drain is not finished while its node keeps a copy of a shard whose 
   CHECK(pending_if({}).empty());
   CHECK_THAT(pending_if({{.chain = 0, .last = artillery::replication::version{2, 9}}}),
              Contains("keeps its copy of shard 0"));
+}
+
+TEST_CASE("nobody is advised to drain an absent node that has the only copy of a shard", "[chains][placement]") {
+  ideal_fleet fleet{4, 1};
+  const node_id away = add_nodes(fleet, 4).front();
+  require_rest(fleet);
+  fleet.set_present(away, false);
+  fleet.tick();
+  const auto known = artillery::chains::status_of(fleet.settings(), fleet.rows(), fleet.hosts(), nullptr, fleet.now());
+  const artillery::finding* const absent = known.health.find(artillery::finding_code::nodes_absent);
+  REQUIRE(absent != nullptr);
+  CHECK_THAT(absent->text(), Contains("have the only copies") && !Contains("drain"));
 }
 
 TEST_CASE("repairs go on while a third of the nodes is absent", "[chains][placement]") {

@@ -467,6 +467,46 @@ TEST_CASE("the figures of a stalled state machine agree with its finding", "[hea
   CHECK(detail::status_of(node.settings, node.report, node.facts).replicas.at(0).machine == machine_state::stalled);
 }
 
+TEST_CASE("a leave is a warning only while all replicas leave", "[health]") {
+  known_node node;
+  node.report.leave_remark = "waiting for a copy";
+  node.report.leaving = {{0, 1}, {0, 2}};
+  CHECK(node.health().is_healthy());
+  node.report.leaving.insert({0, 3});
+  CHECK_FALSE(node.health().is_healthy());
+}
+
+TEST_CASE("a resize that has shrunk only the root is a warning", "[health]") {
+  known_node node;
+  node.settings.chains = 4;
+  node.report.size = {.serial = 1, .replicas = 1};
+  node.facts.chains.copies = 1;
+  CHECK(node.health().find(settings_differ) == nullptr);
+  node.facts.chains.copies = 3;
+  const health_report health = node.health();
+  REQUIRE(health.find(settings_differ) != nullptr);
+  CHECK_THAT(health.find(settings_differ)->remedy, Catch::Contains("`artillery resize 3`"));
+}
+
+TEST_CASE("no vote is advised to move without a majority", "[health]") {
+  known_node node;
+  const auto pending = [&node] { return detail::status_of(node.settings, node.report, node.facts).pending_changes; };
+  node.fail(3);
+  CHECK_THAT(pending(), Catch::Contains("chain replace"));
+  node.fail(2);
+  CHECK(pending() == "waiting for a majority of the voters");
+}
+
+TEST_CASE("a missing copy is reported with the node that had it", "[health]") {
+  known_node node;
+  node.facts.members.at(2).name = "db-c";
+  node.fail(3);
+  node.own.view.replicas.pop_back();
+  const health_report health = node.health();
+  REQUIRE(health.find(copies_missing) != nullptr);
+  CHECK_THAT(health.find(copies_missing)->remedy, Catch::StartsWith("Start db-c"));
+}
+
 TEST_CASE("the advice for a lost root is a rebuild, and no restart", "[health]") {
   known_node node;
   node.settings.chains = 4;

@@ -102,5 +102,15 @@ TEST_CASE_METHOD(asking_node, "a resize of shards fails if the root has followed
   CHECK(out.results.at(0).resized.former_size == 3);
 }
 
+TEST_CASE_METHOD(asking_node, "the drain of a member that hosts no replica is refused", "[node][drain]") {
+  facts.replica.view.epoch = 2;
+  facts.replica.view.replicas = {{{settings.id, 1}, {}}};
+  drain_procedure drain;
+  drain.begin(7, b, {}, facts.now);
+  after(1ms, [&](node_step& step) { drain.update(step, true); });
+  REQUIRE(out.results.size() == 1);
+  CHECK(out.results[0].error == errc::unknown_member);
+}
+
 }  // namespace
 }  // namespace artillery::detail::survey_tests

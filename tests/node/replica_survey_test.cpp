@@ -122,3 +122,12 @@ TEST_CASE("metrics name a replica by its id if its name is no valid label", "[no
   CHECK(labels ==
         std::set<std::string>{"a", to_string(node_id{0, 2}), to_string(node_id{0, 3}), to_string(node_id{0, 4})});
 }
+
+TEST_CASE("a restarted replica has no lag before its first fsync, but a learner has", "[node][survey]") {
+  surveyed_chain all;
+  all.survey.begin(1);
+  all.update();
+  all.answer("10 0 4096 0 0 0 0", "10 0 4096 0 0 0 0");
+  CHECK(all.survey.figures().at(1).lag == 0);
+  CHECK(all.survey.figures().at(2).lag == 10);
+}

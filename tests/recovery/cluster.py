@@ -73,8 +73,11 @@ class Node(Agent):
         check(found == count, f"{self.name} finds {found} of {count} acknowledged objects")
 
     def advice(self, pattern):
-        """Returns the match of `pattern` in what `artillery status` prints, or None."""
-        return re.search(pattern, self.printed("status", codes=range(11)))
+        """Returns the match of `pattern` in what `artillery status` prints, or None. Each problem is one line."""
+        return re.search(pattern, self.printed_status())
+
+    def printed_status(self):
+        return re.sub(r"\n +", " ", self.printed("status", codes=range(11)))
 
     def views(self):
         """Returns the ids of the replicas in each view that an agent of `found_as_in_lan` has reported."""

@@ -113,7 +113,7 @@ def test_an_agent_with_a_damaged_vote_refuses_each_start(cluster):
 def complaint(node, cause):
     """Waits until the status of an agent names `cause`, or the agent has ended with it. Returns that line."""
     def line():
-        text = node.printed("status", codes=range(11)) if node.is_running() else node.log.read_text()
+        text = node.printed_status() if node.is_running() else node.log.read_text()
         return re.search(f".*({cause}).*", text)
     return wait_until(f"{node.name} names the cause", line)[0]
 

@@ -9,7 +9,7 @@ from harness import check, wait_until
 
 # Versions rise from one chain to the next if their starts are this many seconds apart (docs/internals/register.md).
 RESOLUTION = 1.1
-STOPPED = r"\nchain .*serves nothing"
+STOPPED = r"\ncritical .*serves nothing"
 # A restore begins at least this many steps of the clock after its backup.
 STEPS_AFTER_BACKUP = 3
 COMPACTED = 9

@@ -6,7 +6,7 @@ endif()
 artillery_test(tool_tests
   SOURCES command_line_test.cpp config_test.cpp control_message_test.cpp control_socket_test.cpp line_writer_test.cpp notation_test.cpp
     memory_plan_test.cpp redis_fairness_test.cpp
-    output_test.cpp redis_runs_test.cpp redis_test.cpp phase_test.cpp workload_test.cpp ycsb_test.cpp
+    output_test.cpp status_text_test.cpp redis_runs_test.cpp redis_test.cpp phase_test.cpp workload_test.cpp ycsb_test.cpp
     "${PROJECT_SOURCE_DIR}/tools/artillery/agent/events/line_writer.cpp"
   LINKS artillery_command
   LABELS tool)

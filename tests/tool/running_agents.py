@@ -674,7 +674,7 @@ class State(WithAgents):
         a.answer("state", "put", "large", "x" * 5000)
         changes.until('"incomplete"')
         self.assertIn("incomplete", b.run("state", "maps").stdout)
-        self.assertRegex(b.run("status").stdout, "warning .*--state-memory-max")
+        self.assertRegex(b.run("status").stdout, r"warning .*\s.*--state-memory-max")
         self.assertEqual(b.answer("state", "list", "large"),
                          {"entries": [], "incomplete": [{"id": a.ready["id"], "name": "a"}]})
         self.assert_fails(b.run("state", "get", "small", "--member", "a"), 0, "is incomplete")

@@ -86,10 +86,12 @@ add_library(artillery_command STATIC
   output/event_text.cpp
   output/member_text.cpp
   output/print.cpp
+  output/problem_list.cpp
   output/progress_line.cpp
   output/reader_watch.cpp
   output/replica_text.cpp
   output/screen.cpp
+  output/status_text.cpp
   output/table.cpp
   output/version_line.cpp
   redis/chain_outages.cpp

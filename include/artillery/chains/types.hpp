@@ -95,6 +95,8 @@ struct host_status {
   std::size_t heads = 0;      ///< number of chains whose head it is
   bool has_answered = false;  ///< the survey; otherwise `usage` is 0
   chains::usage usage{};      ///< of all its replicas
+  bool runs = false;          ///< also if it is not present, since it leaves or cannot hold replicas
+  bool is_leaving = false;    ///< it runs, and its replicas still serve
 };
 
 /// All chains and their nodes: the result of `status_of` and `async_survey`.

@@ -204,7 +204,7 @@ json recent_events::all() const {
 json page_state(const served_node& node, const node_facts& facts, const artillery::chains::status& surveyed,
                 bool shows_contents) {
   using std::chrono::milliseconds;
-  json state = status_report(node);
+  json state = status_report(node, node.status());
   state["version"] = artillery::version_text;
   state["not_ready"] = facts.why_not_ready();
   state["clock_ms"] = std::chrono::duration_cast<milliseconds>(artillery::clock::now().time_since_epoch()).count();

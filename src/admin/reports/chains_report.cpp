@@ -53,6 +53,8 @@ json host_report(const artillery::chains::host_status& host) {
                             {"zone", bytes_to_json(host.zone)},
                             {"present", host.is_present},
                             {"draining", host.is_draining},
+                            {"runs", host.runs},
+                            {"leaving", host.is_leaving},
                             {"replicas", host.replicas},
                             {"heads", host.heads},
                             {"answered", host.has_answered}},

@@ -214,8 +214,7 @@ json findings_report(const health_report& health) {
   return {{"healthy", health.is_healthy()}, {"ready", health.is_ready()}, {"findings", std::move(all)}};
 }
 
-json status_report(const served_node& node) {
-  const artillery::node_status status = node.status();
+json status_report(const served_node& node, const artillery::node_status& status) {
   const auto& replica = status.replica;
   json chain{{"state", artillery::to_string(status.chain)}, {"remark", status.chain_remark}};
   chain["drained"] = json::array();

@@ -26,7 +26,7 @@ struct report {
 [[nodiscard]] nlohmann::json member_report(const artillery::membership::member& member, const artillery::node_id& self);
 /// Returns the members `healthy`, `ready` and `findings` of a status.
 [[nodiscard]] nlohmann::json findings_report(const health_report& health);
-[[nodiscard]] nlohmann::json status_report(const served_node& node);
+[[nodiscard]] nlohmann::json status_report(const served_node& node, const node_status& status);
 /// All metrics, each with its kind and meaning.
 [[nodiscard]] nlohmann::json metrics_report(const served_node& node);
 /// The values of all metrics by name.

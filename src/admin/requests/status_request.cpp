@@ -9,6 +9,7 @@
 #include "admin/control/reply.hpp"
 #include "admin/reports/chains_report.hpp"
 #include "admin/reports/report.hpp"
+#include "admin/reports/tolerance.hpp"
 #include "admin/requests/handlers.hpp"
 #include "admin/requests/request_fields.hpp"
 #include "admin/text/byte_json.hpp"
@@ -44,9 +45,29 @@ json limits_report(const node_config& config) {
           {"store_bytes_max", config.store_bytes_max}};
 }
 
+/// Returns the names and states of the nodes in the view, by id.
+json peers_report(const cluster_state& state) {
+  json peers = json::object();
+  if (!state.chain) return peers;
+  for (const auto* list : {&state.chain->replicas, &state.chain->learners, &state.chain->voters}) {
+    for (const replication::member& each : *list) {
+      const auto known = std::ranges::find(state.members, each.id.node, &membership::member::id);
+      if (known == state.members.end()) continue;
+      peers[to_string(known->id)] = {{"name", bytes_to_json(known->name)}, {"state", to_string(known->state)}};
+    }
+  }
+  return peers;
+}
+
+void add_shards(json& reply, const cluster_state& state) {
+  reply["chains"] = chains_report(state.shards);
+  reply["chains"]["findings"] = findings_report(state.shards.health).at("findings");
+}
+
 void handle_status(served_node& node, const std::string& socket, const std::function<bool()>& is_leaving,
                    const control::message& request, const reply_handler& done) {
-  json reply = status_report(node);
+  const node_status status = node.status();
+  json reply = status_report(node, status);
   reply["ok"] = true;
   reply["pid"] = ::getpid();
   reply["version"] = artillery::version_text;
@@ -55,19 +76,25 @@ void handle_status(served_node& node, const std::string& socket, const std::func
   reply["limits"] = limits_report(node.configuration());
   const auto counters = request.head.find("counters");
   if (counters != request.head.end() && *counters == true) reply["counters"] = counters_report(node);
-  const artillery::chains::status known = artillery::chains::status_of(node);
-  if (known.chains.empty()) return done(std::move(reply), std::nullopt);
-  reply["chains"] = chains_report(known);
+  cluster_state state{status.health,   node.members(),          node.chain(),
+                      status.replicas, chains::status_of(node), node.configuration().replicas_min};
+  reply["peers"] = peers_report(state);
+  reply["failures_tolerated"] = failures_tolerated(state);
+  if (state.shards.chains.empty()) return done(std::move(reply), std::nullopt);
+  add_shards(reply, state);
   if (!flag_field(request.head, "survey")) return done(std::move(reply), std::nullopt);
-  artillery::chains::async_survey(node,
-                                  node.bind([reply = std::move(reply), health = node.health(), done](
-                                                std::error_code error, const artillery::chains::status& found) mutable {
-                                    if (!error) {
-                                      reply["chains"] = chains_report(found);
-                                      reply.update(findings_report(with_outages(std::move(health), found.health)));
-                                    }
-                                    done(std::move(reply), std::nullopt);
-                                  }));
+  auto finish = [reply = std::move(reply), state = std::move(state), done](std::error_code error,
+                                                                           const chains::status& found) mutable {
+    if (!error) {
+      state.shards = found;
+      state.health = with_outages(std::move(state.health), found.health);
+      add_shards(reply, state);
+      reply.update(findings_report(state.health));
+      reply["failures_tolerated"] = failures_tolerated(state);
+    }
+    done(std::move(reply), std::nullopt);
+  };
+  chains::async_survey(node, node.bind(std::move(finish)));
 }
 
 void handle_metrics(served_node& node, const control::message&, const reply_handler& done) {

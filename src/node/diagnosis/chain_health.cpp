@@ -133,9 +133,11 @@ std::string explain_lost_majority(const replication::view& chain, const chain_li
   }
   return "no majority of the chain's voters is available, so " + unanswered + describe_lost_votes(chain, lives) +
          ". If the lost voters cannot come back" + std::string{lives.uses_keys() ? but_not_keys : ""} +
-         ", run `artillery recover` at one node (in a program: node::async_recover). If no node has "
-         "a copy of the data, stop these nodes and start them again with empty directories (and empty state machines, "
-         "if any; to continue with the data of one, call async_adopt there)";
+         ", run `artillery recover` at one node (in a program: node::async_recover)" +
+         (has_copy
+              ? ""
+              : ". If no node has a copy of the data, stop these nodes and start them again with empty directories "
+                "(and empty state machines, if any; to continue with the data of one, call async_adopt there)");
 }
 
 std::optional<finding> find_private_chain(const chain_lives& lives) {

@@ -20,14 +20,15 @@ bool may_stop_calls(const finding& one) noexcept {
 
 void finding_survey::update(node_step& step) {
   if (reply_) conclude(*std::exchange(reply_, std::nullopt), step);
-  const bool is_called = std::exchange(is_wanted_, false) && step.now >= shared_until_;
+  const bool is_called = std::exchange(is_wanted_, false);
   if (is_open_) return;
-  if (is_called) return ask_everyone(step);
+  if (is_called && step.now >= shared_until_) return ask_everyone(step);
   if (reporters_.empty()) {
     if (!findings_.empty() && step.has_reached(shared_until_ + replica_survey::kept_for)) findings_.clear();
     return;
   }
-  if (!step.has_reached(watches_at_)) return;
+  // A call shares the last answers, but never a report of an outage, which may have ended since.
+  if (!is_called && !step.has_reached(watches_at_)) return;
   if (step.now >= shared_until_) return ask_everyone(step);
   asks_reporters_ = true;
   ask(reporters_, step);

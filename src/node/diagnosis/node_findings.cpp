@@ -15,6 +15,7 @@
 #include "node/diagnosis/write_remark.hpp"
 #include "node/mutant.hpp"
 #include "node/node_names.hpp"
+#include "node/procedures/size_keeper.hpp"
 #include "node/voter_roll.hpp"
 
 namespace artillery::detail {
@@ -221,6 +222,14 @@ void examine_voters(const examined_node& node, const finding_sink& found) {
   }
 }
 
+/// The voters show which nodes had a replica.
+std::string advise_on_copies(const examined_node& node) {
+  if (!node.chain.learners.empty()) return "Wait for the copy to " + node.lives.names_of(node_ids(node.chain.learners));
+  std::vector<node_id> absent = node_ids(node.chain.voters);
+  std::erase_if(absent, [&](const node_id& each) { return node.lives.is_own(each) || node.lives.is_present(each); });
+  return absent.empty() ? "" : "Start " + node.lives.names_of(absent) + " again, or start a new node";
+}
+
 void examine_copies(const examined_node& node, const finding_sink& found) {
   const node_settings& settings = node.settings;
   const std::size_t copies = node.chain.replicas.size();
@@ -241,8 +250,32 @@ void examine_copies(const examined_node& node, const finding_sink& found) {
               std::string{"start the other nodes"} +
                   (is_root ? "" : ". To refuse such writes, set `replicas_min` to 2 (artillery agent --replicas-min)"));
   } else if (code == finding_code::copies_missing) {
-    found.add(*code, subject + " has " + std::to_string(copies) + " of " + std::to_string(wanted) + " replicas");
+    found.add(*code, subject + " has " + std::to_string(copies) + " of " + std::to_string(wanted) + " replicas",
+              advise_on_copies(node));
   }
+}
+
+/// One node that leaves is routine. If all do, no replica remains unless another node takes the data.
+void examine_departures(const examined_node& node, const finding_sink& found) {
+  const std::vector<node_id> replicas = node_ids(node.chain.replicas);
+  const auto leaves = [&](const node_id& each) { return node.report.leaving.contains(each); };
+  if (node.size < 2 || !std::ranges::all_of(replicas, leaves)) return;
+  found.add(finding_code::leaving,
+            std::string{"all replicas of the "} + (node.settings.chains == 0 ? "chain" : "root") +
+                " are leaving: " + node.lives.names_of(replicas),
+            "Unless the whole cluster is meant to stop, let them run until other nodes have taken their copies");
+  found.all.back().severity = finding_severity::warning;
+}
+
+/// A resize writes the size of the root first, and then the number of copies. Its caller can fail between the two.
+void examine_root_size(const examined_node& node, const finding_sink& found) {
+  const std::size_t copies = node.facts.chains.copies;
+  if (!node.facts.chains.pending_changes.empty() || newest_size(node.report.size, node.facts).serial == 0) return;
+  if (node.size >= std::min<std::size_t>(copies, 3)) return;
+  found.add(finding_code::settings_differ,
+            "the root was resized to " + std::to_string(node.size) + ", but the shards have " + std::to_string(copies) +
+                " copies, so one failure can stop them all",
+            "To undo that, run `artillery resize " + std::to_string(copies) + "`. If a resize has failed, repeat it");
 }
 
 void examine_drained(const examined_node& node, const finding_sink& found) {
@@ -335,6 +368,8 @@ std::vector<finding> examine_node(const examined_node& node) {
     examine_own_place(node, found);
     examine_voters(node, found);
     examine_copies(node, found.about({}));
+    examine_departures(node, found.about({}));
+    examine_root_size(node, found.about({}));
     examine_drained(node, found);
   }
   return all;

@@ -34,7 +34,9 @@ std::string describe_pending(const node_settings& settings, const replication::c
   if (text.empty() && is_resizing) add("the head of " + subject + " finishes the resize");
   for (const replication::member& each : chain.voters) {
     const bool is_absent = !lives.is_own(each.id.node) && !lives.is_present(each.id.node);
-    if (text.empty() && (is_absent || lives.has_lost_vote(each))) add(describe_failed_voter(each, settings, lives));
+    if (!text.empty() || (!is_absent && !lives.has_lost_vote(each))) continue;
+    add(has_majority(chain, lives) ? describe_failed_voter(each, settings, lives)
+                                   : "waiting for a majority of the voters");
   }
   return text;
 }

@@ -60,6 +60,8 @@ void examine_learners(const examined_replica& own, const peer_lookup& peers, con
               "let firewalls pass this port, or correct the address that the node advertises");
   }
   if (chain.replicas.empty() || chain.replicas.size() + chain.learners.size() >= own.copies) return;
+  // Each replica has its own timers, but only those of the tail decide.
+  if (chain.replicas.back().id.node != own.node) return;
   for (const replication::readmission& each : own.status.readmissions) {
     if (each.at <= own.now || !peers.is_present(each.node)) continue;
     const auto wait = std::chrono::ceil<std::chrono::seconds>(each.at - own.now).count();

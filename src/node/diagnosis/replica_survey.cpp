@@ -39,7 +39,9 @@ void fill_survey_rows(std::vector<replica_figures>& rows, const std::map<node_id
     row.is_disk_blocked = answer.is_disk_blocked;
     // The head comes first. A node outside the chain may hold records that the chain never had.
     if (row.role != replication::role::none) newest = std::max(newest, answer.last);
-    row.lag = newest - std::min(newest, answer.stored);
+    // After a restart, nothing counts as stored until the first fsync, although the replica lacks no record.
+    const std::uint64_t held = answer.stored == 0 && is_replica_role(row.role) ? answer.last : answer.stored;
+    row.lag = newest - std::min(newest, held);
     for (const replication::peer_delay& each : answer.delays) {
       const auto other = std::ranges::find(rows, each.id.node, &replica_figures::id);
       if (other == rows.end()) continue;

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,7 @@ struct node_report {
   replication::chain_size size{};
   std::vector<std::string> pending{};  ///< see `node_step::pending`
   bool is_going = false;               ///< its leave no longer waits, so it gives up its replica and its vote
+  std::set<node_id> leaving{};         ///< the nodes that are known to leave, including this one
 };
 
 /// Returns the view that `node::chain` returns.

@@ -49,12 +49,13 @@ void drain_procedure::update(node_step& step, bool is_serving) {
 std::optional<call_result> drain_procedure::advance(drain& one, node_step& step) {
   const replication::view& chain = step.newest_view();
   const bool is_drained = std::ranges::count(chain.kept_out, one.node) != 0;
-  if (is_drained != one.undoes) return call_result{};
-  const bool is_member = std::ranges::count(step.facts.members, one.node, &membership::member::id) != 0;
-  const bool may_host = step.lives.is_own(one.node) ? step.settings.has_replica() : is_member;
-  if (!is_drained && !may_host && std::ranges::count(nodes_in_view(chain), one.node) == 0)
+  const bool may_host = step.lives.is_own(one.node) ? step.settings.has_replica() : step.lives.is_host(one.node);
+  const bool has_part = is_drained || may_host || std::ranges::count(nodes_in_view(chain), one.node) != 0;
+  // A node that is not known may be a former replica, whose drain this call has just undone.
+  if (!has_part && (!one.undoes || step.lives.is_own(one.node)))
     return call_result{.error = errc::unknown_member,
-                       .text = step.lives.name_of(one.node) + " has no part in the chain"};
+                       .text = step.lives.name_of(one.node) + " has no part in the chain: it hosts no replica"};
+  if (is_drained != one.undoes) return call_result{};
   const auto peers = one.survey.update(step.lives.others(), step);
   if (!peers) return std::nullopt;
   // An older tail ignores requests to readmit a node, and those of clients. In a drain, any node may become the tail.

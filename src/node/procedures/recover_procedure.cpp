@@ -147,7 +147,9 @@ call_result result_of_recovery(std::error_code error, recovery_report report) {
 
 std::string explain_failed_recovery(std::error_code error) {
   if (error == errc::has_quorum)
-    return "a majority of the voters answers, so the chain repairs itself; nothing was changed. See the status";
+    return "a majority of the voters answers, so the chain needs no recovery; nothing was changed. See the status. If "
+           "no "
+           "state machine has its data any more, restore a backup";
   if (error == errc::chain_in_use)
     return "a replica of the chain answers, so its data is not lost; nothing was changed";
   if (error == errc::unknown_key)

@@ -49,10 +49,12 @@ bool has_own_majority(const peer_reports& reports, const node_step& step) {
 }
 
 chain_conflict conflict_of_stopped(std::vector<node_id> successors, const node_step& step) {
-  std::string text = "a recovery" + (successors.empty() ? "" : " at " + step.lives.names_of(successors)) +
-                     " has replaced the chain of this node, which has writes that the new chain lacks. So this node "
-                     "serves nothing, and keeps its data. To continue with this data, run `artillery recover` here. To "
-                     "continue with the new chain, ";
+  std::string text =
+      "a recovery" + (successors.empty() ? "" : " at " + step.lives.names_of(successors)) +
+      " has replaced the chain of this node, which has writes that the new chain lacks. So this node "
+      "serves nothing, and keeps what it has. To continue with these writes, run `artillery recover` at "
+      "the stopped node with the most complete copy, if one is left; the others refuse. To continue with "
+      "the new chain, ";
   text +=
       own_report(step).can_set_aside()
           ? "run `artillery recover` at one of its nodes: this node then sets its writes aside, and joins"

@@ -2,6 +2,7 @@
 
 import binascii
 import itertools
+import re
 import time
 
 from harness import Cluster, Etcd, check, wait_until
@@ -24,6 +25,7 @@ class Cell:
         self.processes, self.configuration, self.programs = processes, configuration, programs
         self.cluster, self.ledger, self.notes = Cluster(), Ledger(), []
         self.operator = Operator(self.cluster, self.notes, reads_findings=not programs.without_findings)
+        self.expects_errors = False  # a scenario sets it if it stops the service, or breaks a disk
         count = configuration.chains or 1
         self.tags = [tag_of_chain(chain, count) for chain in range(count)]
         self.etcd = Etcd(processes, programs.etcd, {"etcd": BRIDGE_ADDRESS}) if configuration.etcd else None
@@ -146,3 +148,8 @@ class Cell:
         for node in self.cluster.running():
             self.read(node, self.ledger.keys)
         self.check_answers()
+        check(not self.operator.bad_advice, "; ".join(self.operator.bad_advice[:3]))
+        errors = [f"{node.name} logs: {line}" for node in self.cluster if node.log.exists()
+                  for line in node.log.read_text(errors="replace").splitlines() if re.search(r"(^|Z  )error  ", line)]
+        print(*errors, sep="\n")
+        check(self.expects_errors or not errors, "; ".join(errors[:1]))

@@ -113,7 +113,7 @@ node_config config_of(const json& settings) {
   config.replication_port = settings.at("replication_port");
   for (const json& each : settings.at("seeds")) config.seeds.push_back(parse_endpoint(each.get<std::string>()).value());
   config.log = [](log_level level, std::string_view, std::string_view text) {
-    if (level != log_level::debug) std::cerr << std::string{text} + '\n';
+    if (level != log_level::debug) std::cerr << (level == log_level::error ? "error  " : "") + std::string{text} + '\n';
   };
   return config;
 }

@@ -151,6 +151,8 @@ def slow_retirement(cell):
     first.wipe()
     for node in old:
         node.run("leave", "--timeout", "1s", codes=[4])
+    cell.wait_until("the status warns that all replicas leave",
+                    lambda: any(each["code"] == "leaving" for each in cell.operator.problems(old[0])))
     for state, seconds in (("down", 10), ("up", 55)):
         for node in new:
             run("ip", "link", "set", node.link, state)

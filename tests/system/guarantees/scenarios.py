@@ -207,8 +207,7 @@ def all_full_then_deleted(cell):
     else:
         keys = fill_all_disks(cell)
         first = cell.cluster.nodes[0]
-        if not cell.configuration.chains:
-            cell.wait_until("the status shows it", lambda: re.search(r"\nwrites +limited", first.run("status").stdout))
+        cell.wait_until("the status shows it", lambda: re.match("writes +limited", first.run("status").stdout))
         first.run("backup", cell.processes.folder / "backup")
         kill(*cell.cluster)
         cell.cluster.start()

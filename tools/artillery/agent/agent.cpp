@@ -284,7 +284,7 @@ void agent_process::serve() {
 }
 
 void agent_process::report_ready(const admin::served_node& at) {
-  nlohmann::json ready = admin::status_report(at);
+  nlohmann::json ready = admin::status_report(at, at.status());
   ready["event"] = "ready";
   ready["time"] = time_text();
   ready["pid"] = ::getpid();

@@ -96,8 +96,22 @@ std::string table_of_chains(const std::vector<const json*>& rows, const json& ch
   return table.text();
 }
 
-std::string host_state_text(const json& node) {
-  const std::string presence = node.value("present", false) ? "present" : "absent";
+/// Membership needs some seconds to declare a node failed. A survey shows it at once.
+std::string presence_text(const json& node, const json& chains) {
+  if (node.value("present", false))
+    return node.value("answered", false) || !was_surveyed(chains) ? "present" : "no answer";
+  if (node.value("leaving", false)) return "leaving";
+  return node.value("runs", false) ? "cannot hold replicas" : "absent";
+}
+
+/// A shard that only waits for a node does not move.
+bool is_moving(const json& chain) {
+  return chain.value("moving", false) &&
+         (!chain.at("learners").empty() || !ids_beyond(chain.at("replicas"), chain.at("wanted")).empty());
+}
+
+std::string host_state_text(const json& node, const json& chains) {
+  const std::string presence = presence_text(node, chains);
   if (!node.value("draining", false)) return presence;
   return presence + (figure_of(node, "replicas") == 0 ? ", drained" : ", draining");
 }
@@ -115,7 +129,7 @@ std::string chains_summary(const json& chains) {
   std::size_t lacking = 0;
   for (const json& chain : chains.at("chains")) {
     objects += figure_of(chain, "objects");
-    if (chain.value("moving", false)) ++moving;
+    if (is_moving(chain)) ++moving;
     if (lacks_copies(chain, chains)) ++lacking;
   }
   return field_text(chains, "count") + " with " + field_text(chains, "copies") +
@@ -132,10 +146,11 @@ std::string hosts_table(const json& chains) {
   });
   output::table table{{"NODE", "ID", "ZONE", "REPLICAS", "HEADS", "KEYS", "MEMORY", "DISK", "STATE"}};
   for (const json& node : nodes) {
-    std::vector<std::string> cells{field_text(node, "name"), field_text(node, "id").substr(0, 8),
+    const std::string name = field_text(node, "name");
+    std::vector<std::string> cells{name.empty() ? "(unknown)" : name, field_text(node, "id").substr(0, 8),
                                    field_text(node, "zone"), field_text(node, "replicas"), field_text(node, "heads")};
     add_usage_cells(cells, node, node.value("answered", false));
-    cells.push_back(host_state_text(node));
+    cells.push_back(host_state_text(node, chains));
     table.add(std::move(cells));
   }
   return table.text();

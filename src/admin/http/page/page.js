@@ -8,7 +8,7 @@ const REQUEST_TIMEOUT_MS = 5000;
 const RETRY_MS = 500;
 const ROWS_MAX = 200;
 const STATE_TONES = {alive: "good", slow: "warn", suspect: "warn", failed: "bad", left: "plain", present: "good", absent: "bad",
-                     draining: "info", complete: "good", incomplete: "warn", moving: "info", "lacks copies": "warn", "no replica": "bad"};
+                     leaving: "info", draining: "info", complete: "good", incomplete: "warn", moving: "info", "lacks copies": "warn", "no replica": "bad"};
 
 const byId = id => document.getElementById(id);
 
@@ -191,7 +191,8 @@ function usageCells({objects, memory_bytes: memory, disk_bytes: disk}, isKnown) 
           [memory, disk].map(bytes => make("td.wide.number", isKnown ? sizeText(bytes) : "–"))];
 }
 
-const hostState = host => !host.present ? "absent" : !host.draining ? "present" : host.replicas ? "draining" : "drained";
+const isMoving = chain => chain.moving && (chain.learners.length > 0 || chain.replicas.some(id => !chain.wanted.includes(id)));
+const hostState = host => host.leaving ? "leaving" : !host.present ? "absent" : !host.draining ? "present" : host.replicas ? "draining" : "drained";
 const chainState = (chain, copies) =>
   !chain.epoch ? "no view known" : !chain.copies ? "no replica" : chain.copies < copies ? "lacks copies" : chain.moving ? "moving" : "complete";
 const sum = (rows, key) => rows.reduce((total, row) => total + row[key], 0);
@@ -227,7 +228,7 @@ function showChains(state) {
                 make("td", names(chain.replicas, " → ")), make("td.wide", from.length + to.length > 0 ? move : "–"),
                 usageCells(chain, isSurveyed && chain.copies > 0));
   }));
-  fill(byId("chains-summary"), `${counted(chains.length, "shard")} of ${copies} · ${chains.filter(chain => chain.moving).length} moving`,
+  fill(byId("chains-summary"), `${counted(chains.length, "shard")} of ${copies} · ${chains.filter(isMoving).length} moving`,
        isSurveyed && ` · ${counted(sum(chains, "objects"), "key")}`, hiddenRows(chains));
 }
 

@@ -1,0 +1,61 @@
+#include "admin/reports/tolerance.hpp"
+
+#include <algorithm>
+#include <initializer_list>
+#include <limits>
+
+namespace artillery::admin {
+
+namespace {
+
+/// `shard` is not set for the only chain, or the root.
+bool is_blamed(const cluster_state& state, const node_id& node, std::optional<std::size_t> shard,
+               std::initializer_list<finding_code> codes) {
+  return std::ranges::any_of(state.health.findings, [&](const finding& each) {
+    return each.node == node && each.chain == shard && std::ranges::count(codes, each.code) != 0;
+  });
+}
+
+bool is_alive(const cluster_state& state, const node_id& node) {
+  const auto member = std::ranges::find(state.members, node, &membership::member::id);
+  const auto row = std::ranges::find(state.figures, node, &replica_figures::id);
+  return member != state.members.end() && member->state == membership::member_state::alive &&
+         (row == state.figures.end() || row->has_answered);
+}
+
+std::size_t sound_replicas(const cluster_state& state, const replication::view& chain,
+                           std::optional<std::size_t> shard) {
+  using enum finding_code;
+  return static_cast<std::size_t>(std::ranges::count_if(chain.replicas, [&](const replication::member& each) {
+    return is_alive(state, each.id.node) &&
+           !is_blamed(state, each.id.node, shard,
+                      {replica_failed, disk_blocked, state_machine_failed, state_machine_stalled, log_incomplete});
+  }));
+}
+
+std::size_t sound_voters(const cluster_state& state, const replication::view& chain) {
+  return static_cast<std::size_t>(std::ranges::count_if(chain.voters, [&](const replication::member& each) {
+    return is_alive(state, each.id.node) &&
+           !is_blamed(state, each.id.node, {}, {finding_code::vote_lost, finding_code::vote_unwritable});
+  }));
+}
+
+}  // namespace
+
+std::size_t failures_tolerated(const cluster_state& state) {
+  const std::vector<chains::chain_status>& shards = state.shards.chains;
+  if (!state.health.is_ready() || (!state.chain && shards.empty())) return 0;
+  std::size_t fewest = std::numeric_limits<std::size_t>::max();
+  const auto limit = [&fewest](std::size_t sound, std::size_t needed) {
+    fewest = std::min(fewest, sound - std::min(sound, needed));
+  };
+  if (state.chain) {
+    limit(sound_voters(state, *state.chain), state.chain->voters.size() / 2 + 1);
+    limit(sound_replicas(state, *state.chain, {}), shards.empty() ? state.replicas_min : 1);
+  }
+  for (std::size_t i = 0; i < shards.size(); ++i)
+    limit(std::min(shards[i].copies, sound_replicas(state, shards[i].view, i)), state.replicas_min);
+  return fewest;
+}
+
+}  // namespace artillery::admin
