@@ -164,7 +164,7 @@ std::string drain_commands(const status& known, Predicate is_meant) {
   std::string commands;
   std::size_t count = 0;
   for (const host_status& each : known.hosts) {
-    if (each.is_present || each.is_draining || each.replicas == 0 || !is_meant(each.id) ||
+    if (each.is_present || each.is_leaving || each.is_draining || each.replicas == 0 || !is_meant(each.id) ||
         ++count > advised_commands_max)
       continue;
     commands += (count == 1 ? "`artillery drain " : ", `artillery drain ") + to_string(each.id) + " --no-wait`";
@@ -178,11 +178,9 @@ bool has_last_copy(const status& known, const node_id& node) {
       known.chains, [&](const chain_status& each) { return each.copies == 0 && has_replica_at(each.view, node); });
 }
 
-/// A drain gives up the data of an absent node, so it is no advice for the last copy. A node that leaves needs none.
+/// A drain gives up the data of an absent node, so it is no advice for the last copy.
 std::string drain_commands(const status& known) {
-  return drain_commands(known, [&known](const node_id& each) {
-    return !has_last_copy(known, each) && !std::ranges::find(known.hosts, each, &host_status::id)->is_leaving;
-  });
+  return drain_commands(known, [&known](const node_id& each) { return !has_last_copy(known, each); });
 }
 
 /// Names the first few nodes for which `holds` is true. Empty if there is none.
@@ -192,7 +190,7 @@ std::string name_hosts(const status& known, Predicate holds) {
   for (const host_status& each : known.hosts) {
     if (!holds(each) || names.size() >= 200) continue;
     names += (names.empty() ? "" : ", ") + (each.name.empty() ? to_short_string(each.id) : each.name);
-    if (each.runs && !each.is_present) names += " (it runs, but cannot hold replicas)";
+    if (each.runs && !each.is_present && !each.is_leaving) names += " (it runs, but cannot hold replicas)";
   }
   return names;
 }
@@ -209,6 +207,13 @@ std::string advise_drain(const status& known) {
 
 /// A chain can be restarted only at a node that has a replica of it. A drain gives it one.
 std::string advise_restart(const status& known, const host_list& hosts) {
+  // Silence is no evidence of a loss: the trouble may be the network of this node.
+  const auto is_silent = [&](const host_status& each) {
+    return each.runs && !each.has_answered && has_last_copy(known, each.id);
+  };
+  if (std::ranges::any_of(known.hosts, &host_status::has_answered) && std::ranges::any_of(known.hosts, is_silent))
+    return "These nodes run, but have not answered: " + name_hosts(known, is_silent) +
+           ". Check their load and the network, and see the status there";
   std::set<node_id> lost;
   std::string restores;
   std::size_t count = 0;
@@ -229,11 +234,15 @@ std::string advise_restart(const status& known, const host_list& hosts) {
 
 /// Each affected chain gets a finding. The text names all of them, so that a status shows it once.
 void examine_copies(const settings& own, const host_list& hosts, status& into) {
+  // A replica that has missed a survey may still have its copy, and count for `replicas_min`.
+  const auto judge = [&](const chain_status& each) {
+    const std::size_t held = each.copies == 0 ? 0 : std::max(each.copies, copies_of(each.view, own, hosts));
+    const auto code = detail::judge_copies(held, into.copies, own.replicas_min);
+    return code || each.copies >= into.copies ? code : std::optional{finding_code::copies_missing};
+  };
   const auto add = [&](finding_code code, const std::string& before, const std::string& after,
                        const std::string& remedy) {
-    const auto is_affected = [&](const chain_status& each) {
-      return detail::judge_copies(each.copies, into.copies, own.replicas_min) == code;
-    };
+    const auto is_affected = [&](const chain_status& each) { return judge(each) == code; };
     const std::string cause = before + name_chains(into, is_affected) + after;
     for (std::size_t i = 0; i < into.chains.size(); ++i) {
       if (is_affected(into.chains[i])) detail::finding_sink{into.health.findings, {}, i}.add(code, cause, remedy);
@@ -270,7 +279,8 @@ void warn_of_too_few_nodes(std::size_t usable, std::size_t needed, status& into)
                                                : "Start more nodes";
   detail::finding_sink{into.health.findings}.add(finding_code::too_few_nodes,
                                                  "too few nodes: all copies need " + std::to_string(needed) + ", and " +
-                                                     std::to_string(usable) + " are present and not drained",
+                                                     std::to_string(usable) + (usable == 1 ? " is" : " are") +
+                                                     " present and not drained",
                                                  remedy + advise_drain(into));
 }
 

@@ -36,8 +36,9 @@ bool is_awaited(const node_id& node, const replication::view& chain, const table
 }  // namespace
 
 std::string explain_shortage(const space_shortage& lacking) {
-  return "no disk has room for " + std::to_string(lacking.copies) + (lacking.copies == 1 ? " copy" : " copies") +
-         ", which need about " + in_mebibytes(lacking.bytes) +
+  return "no disk has room for " + std::to_string(lacking.copies) +
+         (lacking.copies == 1 ? " copy, which needs" : " copies, which need") + " about " +
+         in_mebibytes(lacking.bytes) +
          " more. Start another node, free disk space, or lower the number of copies with `artillery resize N`";
 }
 

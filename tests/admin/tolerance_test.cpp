@@ -59,11 +59,20 @@ TEST_CASE("a node that is suspected, silent or broken counts as a failure", "[ad
   CHECK(failures_tolerated(state) == 1);
 }
 
+TEST_CASE("three replicas tolerate no failure while one of their disks is full", "[admin][status]") {
+  cluster_state state = chain_of(3, 3);
+  state.health.findings.push_back({.code = finding_code::disk_blocked, .node = node_number(2), .chain = 1});
+  state.shards.chains = {{.view = *state.chain, .copies = 3}, {.view = *chain_of(2, 0).chain, .copies = 2}};
+  CHECK(failures_tolerated(state) == 0);
+  state.shards.chains[0] = state.shards.chains[1];  // the idle shard has dropped it, too
+  CHECK(failures_tolerated(state) == 1);
+}
+
 TEST_CASE("the weakest shard or the root decides how many failures a cluster tolerates", "[admin][status]") {
   cluster_state state = chain_of(5, 5);
   state.shards.chains.assign(4, {.view = *chain_of(3, 0).chain, .copies = 3});
   CHECK(failures_tolerated(state) == 2);
-  state.health.findings.push_back({.code = finding_code::disk_blocked, .node = node_number(1), .chain = 2});
+  state.health.findings.push_back({.code = finding_code::replica_failed, .node = node_number(1), .chain = 2});
   CHECK(failures_tolerated(state) == 1);
   state.chain.reset();  // as with etcd
   CHECK(failures_tolerated(state) == 1);

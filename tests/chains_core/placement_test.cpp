@@ -350,6 +350,23 @@ TEST_CASE("nobody is advised to drain an absent node that has the only copy of a
   CHECK_THAT(absent->text(), Contains("have the only copies") && !Contains("drain"));
 }
 
+TEST_CASE("nodes that miss a survey are no evidence of lost copies", "[chains][placement]") {
+  using enum artillery::finding_code;
+  ideal_fleet fleet{1, 3};
+  const std::vector<node_id> all = add_nodes(fleet, 3);
+  require_rest(fleet);
+  const auto health_after = [&](const artillery::chains::node_report& only_answer) {
+    const artillery::chains::survey_answers answers{{all[0], only_answer}};
+    return artillery::chains::status_of(fleet.settings(), fleet.rows(), fleet.hosts(), &answers, fleet.now()).health;
+  };
+  const artillery::health_report one_serves = health_after({{.chain = 0, .epoch = fleet.rows().view_of(0).epoch}});
+  CHECK(one_serves.find(copies_missing) != nullptr);
+  CHECK(one_serves.find(single_copy) == nullptr);
+  const artillery::health_report none_serves = health_after({});
+  REQUIRE(none_serves.find(chain_unavailable) != nullptr);
+  CHECK_THAT(none_serves.find(chain_unavailable)->remedy, Contains("have not answered") && !Contains("artillery"));
+}
+
 TEST_CASE("repairs go on while a third of the nodes is absent", "[chains][placement]") {
   ideal_fleet fleet{6, 3};
   const std::vector<node_id> all = add_nodes(fleet, 6);

@@ -129,6 +129,30 @@ TEST_CASE("the health is not ok while a change is pending, or after the survey h
   CHECK_THAT(tool::status_text(status), Contains("degraded: copies_missing") && Contains("serve shard 2"));
 }
 
+TEST_CASE("the status promises no service while a replica is silent or its chain has stopped", "[tool][status]") {
+  json status = healthy_chain();
+  status["figures"] = {{{"id", id_of('a')}, {"name", "db-a"}, {"role", "head"}, {"lag", 0}},
+                       {{"id", id_of('c')}, {"name", "db-c"}, {"role", "tail"}}};
+  CHECK_THAT(tool::status_text(status), StartsWith("writes        unconfirmed: no answer from db-c\n"
+                                                   "strong reads  unconfirmed: no answer from db-c\n") &&
+                                            Contains("health        unconfirmed"));
+  add_finding(status, "chain_stopped", "critical", "db-c cannot be reached")["stops_writes"] = true;
+  CHECK_THAT(tool::status_text(status), StartsWith("writes        not served\nstrong reads  may time out\n"));
+}
+
+TEST_CASE("the status shows an outage of several shards once, and a dead node beside a full disk", "[tool][status]") {
+  json status = healthy_shards();
+  for (const int shard : {0, 1})
+    add_finding(status, "chain_unavailable", "critical", "no replica serves: restore --shard 0, restore --shard 1")
+        .update({{"chain", shard}, {"stops_writes", true}});
+  CHECK(occurrences(tool::status_text(status), "no replica serves") == 1);
+
+  status = healthy_chain();
+  add_finding(status, "disk_blocked", "critical", "at db-d: the disk is full")["node"] = id_of('d');
+  add_finding(status, "copies_missing", "warning", "the chain has 2 of 3 replicas. Start db-b again");
+  CHECK_THAT(tool::status_text(status), Contains("Start db-b again"));
+}
+
 TEST_CASE("the status of an agent without findings shows its remarks", "[tool][status]") {
   json status = healthy_chain();
   for (const char* newer : {"findings", "ready", "peers", "failures_tolerated"}) status.erase(newer);

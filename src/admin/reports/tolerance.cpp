@@ -23,13 +23,26 @@ bool is_alive(const cluster_state& state, const node_id& node) {
          (row == state.figures.end() || row->has_answered);
 }
 
+/// All replicas of a node share its disk, but only those that get writes notice that it is full.
+bool has_blocked_disk(const cluster_state& state, const node_id& node) {
+  return std::ranges::any_of(state.health.findings, [&node](const finding& each) {
+    return each.node == node && each.code == finding_code::disk_blocked;
+  });
+}
+
+/// A chain drops a replica with a full disk only if two others remain. Until then, it refuses writes.
+std::size_t replicas_needed(const cluster_state& state, const replication::view& chain) {
+  const auto is_blocked = [&state](const replication::member& each) { return has_blocked_disk(state, each.id.node); };
+  return std::max<std::size_t>(state.replicas_min, std::ranges::any_of(chain.replicas, is_blocked) ? 2 : 1);
+}
+
 std::size_t sound_replicas(const cluster_state& state, const replication::view& chain,
                            std::optional<std::size_t> shard) {
   using enum finding_code;
   return static_cast<std::size_t>(std::ranges::count_if(chain.replicas, [&](const replication::member& each) {
-    return is_alive(state, each.id.node) &&
+    return is_alive(state, each.id.node) && !has_blocked_disk(state, each.id.node) &&
            !is_blamed(state, each.id.node, shard,
-                      {replica_failed, disk_blocked, state_machine_failed, state_machine_stalled, log_incomplete});
+                      {replica_failed, state_machine_failed, state_machine_stalled, log_incomplete});
   }));
 }
 
@@ -51,10 +64,10 @@ std::size_t failures_tolerated(const cluster_state& state) {
   };
   if (state.chain) {
     limit(sound_voters(state, *state.chain), state.chain->voters.size() / 2 + 1);
-    limit(sound_replicas(state, *state.chain, {}), shards.empty() ? state.replicas_min : 1);
+    limit(sound_replicas(state, *state.chain, {}), shards.empty() ? replicas_needed(state, *state.chain) : 1);
   }
   for (std::size_t i = 0; i < shards.size(); ++i)
-    limit(std::min(shards[i].copies, sound_replicas(state, shards[i].view, i)), state.replicas_min);
+    limit(std::min(shards[i].copies, sound_replicas(state, shards[i].view, i)), replicas_needed(state, shards[i].view));
   return fewest;
 }
 

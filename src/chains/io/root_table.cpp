@@ -10,8 +10,8 @@ namespace artillery::chains {
 namespace {
 
 table_reply root_failure(std::error_code error) {
-  return {error,
-          "the root chain: " + error.message() + ". Start a majority of its voters; the node's status names them"};
+  const bool is_full = error == errc::disk_full || error == errc::store_full;
+  return {error, "the root chain: " + error.message() + (is_full ? "" : ". Start a majority of its voters")};
 }
 
 /// Each read goes to the next replica of the root. So they share the load, and one that hangs costs no lease.

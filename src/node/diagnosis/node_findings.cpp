@@ -222,10 +222,13 @@ void examine_voters(const examined_node& node, const finding_sink& found) {
   }
 }
 
-/// The voters show which nodes had a replica.
+/// A node that has left is missed only if it still votes.
 std::string advise_on_copies(const examined_node& node) {
   if (!node.chain.learners.empty()) return "Wait for the copy to " + node.lives.names_of(node_ids(node.chain.learners));
   std::vector<node_id> absent = node_ids(node.chain.voters);
+  for (const node_id& each : node.lives.possible_copies()) {
+    if (!lists_node(node.chain.voters, each) && absent.size() < 2 * node_config::expect_max) absent.push_back(each);
+  }
   std::erase_if(absent, [&](const node_id& each) { return node.lives.is_own(each) || node.lives.is_present(each); });
   return absent.empty() ? "" : "Start " + node.lives.names_of(absent) + " again, or start a new node";
 }
@@ -255,7 +258,8 @@ void examine_copies(const examined_node& node, const finding_sink& found) {
   }
 }
 
-/// One node that leaves is routine. If all do, no replica remains unless another node takes the data.
+/// One node that leaves is routine. If all do, no replica remains unless another node takes the data. Only replicas
+/// learn who leaves, so the finding is this node's own, which surveys pass on.
 void examine_departures(const examined_node& node, const finding_sink& found) {
   const std::vector<node_id> replicas = node_ids(node.chain.replicas);
   const auto leaves = [&](const node_id& each) { return node.report.leaving.contains(each); };
@@ -271,6 +275,12 @@ void examine_departures(const examined_node& node, const finding_sink& found) {
 void examine_root_size(const examined_node& node, const finding_sink& found) {
   const std::size_t copies = node.facts.chains.copies;
   if (!node.facts.chains.pending_changes.empty() || newest_size(node.report.size, node.facts).serial == 0) return;
+  if (copies == 1 && node.size > 1) {  // only a notice, since `--root` can ask for it
+    found.add(finding_code::settings_differ,
+              "the root was resized to " + std::to_string(node.size) + ", but each shard has only one copy",
+              "If a resize has failed, repeat it");
+    found.all.back().severity = finding_severity::notice;
+  }
   if (node.size >= std::min<std::size_t>(copies, 3)) return;
   found.add(finding_code::settings_differ,
             "the root was resized to " + std::to_string(node.size) + ", but the shards have " + std::to_string(copies) +
@@ -368,7 +378,7 @@ std::vector<finding> examine_node(const examined_node& node) {
     examine_own_place(node, found);
     examine_voters(node, found);
     examine_copies(node, found.about({}));
-    examine_departures(node, found.about({}));
+    examine_departures(node, found);
     examine_root_size(node, found.about({}));
     examine_drained(node, found);
   }

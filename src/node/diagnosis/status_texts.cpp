@@ -12,7 +12,7 @@ status_field shown_in(const finding& one) noexcept {
   if (one.is_remote && !one.stops_calls() && !one.forbids_stop) return status_field::none;
   const bool is_usually_warning = one.code == finding_code::data_damaged || one.code == finding_code::settings_differ;
   if (is_usually_warning && one.severity == finding_severity::notice) return status_field::none;
-  if (one.code == finding_code::leaving && one.node.is_none()) return status_field::warnings;  // of all replicas
+  if (one.code == finding_code::leaving && one.severity != finding_severity::notice) return status_field::warnings;
   // `replica_status::alarms` has those of the node's own chain.
   return one.code == finding_code::data_set_aside && one.chain ? status_field::warnings : field_of(one.code);
 }

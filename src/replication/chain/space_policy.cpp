@@ -4,6 +4,7 @@
 #include <bit>
 #include <chrono>
 
+#include "artillery/replication/slots.hpp"
 #include "replication/model/reserved.hpp"
 #include "replication/views/eviction.hpp"
 
@@ -60,8 +61,11 @@ void space_policy::poll(const persistence& own, const replica_step& step) {
 reply_status space_policy::admit(const record& next, std::size_t in_flight, const rear_report& chain,
                                  const persistence& own, const replica_step& step) noexcept {
   if (std::none_of(next.effects.begin(), next.effects.end(), adds_data)) return reply_status::ok;
-  if (!chain.space.full.is_none())
-    return can_spare_full(chain.space, step) ? reply_status::busy : reply_status::disk_full;
+  if (!chain.space.full.is_none()) {
+    if (can_spare_full(chain.space, step)) return reply_status::busy;
+    // No shard fails over without a write to the root. Its rows are few and small, so it uses the margin as deletes do.
+    return step.config.chain == root_chain ? reply_status::ok : reply_status::disk_full;
+  }
   // The reports count only committed records. Each byte needs two, and the head's own report may be one batch old.
   if (4 * in_flight >= chain.space.room) return reply_status::busy;
   return admit_to_margin(next, in_flight, own);

@@ -218,7 +218,13 @@ def all_full_then_deleted(cell):
 
 @scenario
 def all_full_then_enlarged(cell):
-    fill_all_disks(cell)
+    """A node crashes before that. Its failover needs no free space."""
+    keys = fill_all_disks(cell)
+    crashed, *others = cell.cluster.nodes
+    crashed.kill()
+    cell.wait_until("no chain waits for it", lambda: all(each and crashed not in each for each in cell.chains(others[0])))
+    cell.read(others[0], keys[-10:])
+    crashed.start()
     for node in cell.cluster:
         node.resize_disk(2048)
     cell.write_blocks(cell.cluster.nodes[1], mib=20)

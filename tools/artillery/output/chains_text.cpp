@@ -69,6 +69,12 @@ json ids_beyond(const json& all, const json& others) {
   return rest;
 }
 
+/// A shard that lacks a replica moves only while a node receives its copy. Otherwise it waits.
+bool is_moving(const json& chain) {
+  return chain.value("moving", false) &&
+         (!chain.at("learners").empty() || ids_beyond(chain.at("wanted"), chain.at("replicas")).empty());
+}
+
 std::string chain_state_text(const json& chain, const json& chains, const host_names& names) {
   if (figure_of(chain, "epoch") == 0) return "no view known";
   std::string text = figure_of(chain, "copies") == 0 ? "does not serve"
@@ -76,8 +82,9 @@ std::string chain_state_text(const json& chain, const json& chains, const host_n
                                                      : "ok";
   const json from = ids_beyond(chain.at("replicas"), chain.at("wanted"));
   const json to = ids_beyond(chain.at("wanted"), chain.at("replicas"));
-  if (!from.empty()) text += ", moves from " + host_list_text(from, names, " ");
-  if (!to.empty()) text += (from.empty() ? ", waits for " : " to ") + host_list_text(to, names, " ");
+  if (!from.empty())
+    text += (is_moving(chain) ? ", moves from " : ", waits to move from ") + host_list_text(from, names, " and ");
+  if (!to.empty()) text += (from.empty() ? ", waits for " : " to ") + host_list_text(to, names, " and ");
   if (!chain.at("learners").empty()) text += " (copying)";
   return text;
 }
@@ -104,12 +111,6 @@ std::string presence_text(const json& node, const json& chains) {
   return node.value("runs", false) ? "cannot hold replicas" : "absent";
 }
 
-/// A shard that only waits for a node does not move.
-bool is_moving(const json& chain) {
-  return chain.value("moving", false) &&
-         (!chain.at("learners").empty() || !ids_beyond(chain.at("replicas"), chain.at("wanted")).empty());
-}
-
 std::string host_state_text(const json& node, const json& chains) {
   const std::string presence = presence_text(node, chains);
   if (!node.value("draining", false)) return presence;
@@ -120,6 +121,16 @@ std::string host_state_text(const json& node, const json& chains) {
 
 bool knows_any_view(const json& chains) {
   return std::ranges::any_of(chains.at("chains"), [](const json& chain) { return figure_of(chain, "epoch") != 0; });
+}
+
+std::vector<json> silent_hosts(const json& chains) {
+  std::vector<json> silent;
+  if (!was_surveyed(chains)) return silent;
+  for (const json& each : chains.at("nodes")) {
+    if (each.value("present", false) && !each.value("answered", false) && figure_of(each, "replicas") != 0)
+      silent.push_back(each);
+  }
+  return silent;
 }
 
 std::string chains_summary(const json& chains) {

@@ -2,6 +2,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 #include <string>
+#include <vector>
 
 // Text for the member `chains` of a status.
 namespace tool {
@@ -16,5 +17,8 @@ namespace tool {
 [[nodiscard]] std::string chains_table(const nlohmann::json& chains);
 /// Likewise, but of many chains only the first that move or lack copies.
 [[nodiscard]] std::string short_chains_table(const nlohmann::json& chains);
+
+/// Returns the present nodes with replicas that have not answered the survey.
+[[nodiscard]] std::vector<nlohmann::json> silent_hosts(const nlohmann::json& chains);
 
 }  // namespace tool

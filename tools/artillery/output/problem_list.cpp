@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <initializer_list>
 #include <map>
+#include <set>
 #include <string_view>
 #include <tuple>
 #include <utility>
@@ -53,18 +54,26 @@ bool is_routine(const nlohmann::json& finding) {
                              "data_set_aside"});
 }
 
+bool is_of_shard(const nlohmann::json& finding) {
+  return finding.value("chain", nlohmann::json{}).is_number();
+}
+
 /// Whether `symptom` ends with `cause`, and has no remedy of its own.
 bool explains(const nlohmann::json& cause, const nlohmann::json& symptom) {
   const bool stops_all = has_code(cause, {"no_majority", "table_unavailable", "data_lost"}) && stops_calls(cause);
   if (has_code(symptom, {"chain_stopped", "head_unreachable", "write_unanswered", "reads_unanswered", "voters_unseen"}))
     return stops_all || (has_code(cause, {"chain_unavailable"}) && cause.at("chain") == symptom.at("chain"));
-  if (has_code(symptom, {"table_unavailable"})) return has_code(cause, {"no_majority"}) && stops_all;
+  if (has_code(symptom, {"chain_unavailable"})) return stops_all;
+  if (has_code(symptom, {"single_copy"})) return stops_all && cause.value("stops_writes", false);
+  if (has_code(symptom, {"table_unavailable"})) return stops_all && has_code(cause, {"no_majority"});
   if (has_code(symptom, {"replica_slow"}))
     return has_code(cause, {"disk_blocked"}) && cause.at("node") == symptom.at("node");
   if (!has_code(symptom, {"copies_missing"})) return false;
-  return stops_all || has_code(cause, {"nodes_absent", "too_few_nodes"}) ||
-         (has_code(cause, {"disk_blocked", "replica_failed", "move_stalled", "readmission_delayed"}) &&
-          cause.at("chain") == symptom.at("chain"));
+  if (stops_all || has_code(cause, {"nodes_absent", "too_few_nodes"})) return true;
+  // Without shards, it is the only finding that names an absent node.
+  return is_of_shard(symptom) &&
+         has_code(cause, {"disk_blocked", "replica_failed", "move_stalled", "readmission_delayed"}) &&
+         cause.at("chain") == symptom.at("chain");
 }
 
 std::string without(std::string text, const std::string& part) {
@@ -72,19 +81,23 @@ std::string without(std::string text, const std::string& part) {
   return text;
 }
 
-/// Findings with the same key have one cause: all replicas of a node share its disk and its memory.
+/// Findings with the same key have one cause.
 std::string cause_key(const nlohmann::json& finding) {
   const std::string code = field_text(finding, "code");
-  if (code == "private_chain") return code;  // each default node reports it, with the same long remedy
-  std::string text = field_text(finding, "text");
-  if (!finding.value("chain", nlohmann::json{}).is_number()) return text;
+  // Several nodes report these, or one node for each shard.
+  if (has_code(finding, {"private_chain", "table_refuses_writes", "table_unavailable", "chain_unavailable",
+                         "too_few_replicas", "single_copy", "copies_missing"}))
+    return code + (is_of_shard(finding) ? " of shards" : "");
+  if (has_code(finding, {"leaving"})) return field_text(finding, "cause");
+  // All replicas of a node share its disk and its memory.
   if (has_code(finding, {"disk_blocked", "memory_full", "replica_slow", "replica_loading"}))
     return code + field_text(finding, "node");
-  return without(std::move(text), "shard " + field_text(finding, "chain"));
+  const std::string text = field_text(finding, "text");
+  return is_of_shard(finding) ? without(text, "shard " + field_text(finding, "chain")) : text;
 }
 
 std::vector<std::string> sentences_of(const nlohmann::json& finding) {
-  const std::string text = field_text(finding, "text");
+  const std::string text = without(field_text(finding, "text"), finding.value("remote", false) ? " at this node" : "");
   std::vector<std::string> sentences;
   std::size_t start = 0;
   for (std::size_t at = text.find(". "); at != std::string::npos; at = text.find(". ", at + 1)) {
@@ -115,7 +128,8 @@ std::vector<nlohmann::json> findings_of(const nlohmann::json& status) {
   if (!status.contains("chains") || !status.value("ready", true)) return all;
   for (const nlohmann::json& each : status.at("chains").value("findings", nlohmann::json::array())) {
     const auto is_same = [&each](const nlohmann::json& one) {
-      return one.at("code") == each.at("code") && one.at("node") == each.at("node");
+      return one.at("code") == each.at("code") && one.at("node") == each.at("node") &&
+             is_of_shard(one) == is_of_shard(each);
     };
     if (std::ranges::none_of(known, is_same)) all.push_back(each);
   }
@@ -130,7 +144,7 @@ std::vector<problem> problems_of(std::vector<nlohmann::json> findings) {
   });
   std::vector<problem> problems;
   std::map<std::string, std::size_t> place_of_cause;
-  std::map<std::size_t, std::vector<std::size_t>> more_shards;
+  std::map<std::size_t, std::set<std::size_t>> more_shards;
   std::vector<const nlohmann::json*> firsts;
   for (const nlohmann::json& each : findings) {
     if (std::ranges::any_of(findings, [&each](const nlohmann::json& other) { return explains(other, each); })) continue;
@@ -139,13 +153,12 @@ std::vector<problem> problems_of(std::vector<nlohmann::json> findings) {
       firsts.push_back(&each);
       problems.push_back(
           {has_code(each, {"data_set_aside"}) ? "alarm" : field_text(each, "severity"), sentences_of(each)});
-    } else if (each.value("chain", nlohmann::json{}).is_number() &&
-               each.at("text") != firsts[place->second]->at("text")) {
-      more_shards[place->second].push_back(each.at("chain").get<std::size_t>());
+    } else if (is_of_shard(each) && each.at("text") != firsts[place->second]->at("text")) {
+      more_shards[place->second].insert(each.at("chain").get<std::size_t>());
     }
   }
   for (const auto& [place, shards] : more_shards)
-    problems[place].sentences.push_back("The same holds for " + shards_text(shards) + '.');
+    problems[place].sentences.push_back("The same holds for " + shards_text({shards.begin(), shards.end()}) + '.');
   return problems;
 }
 

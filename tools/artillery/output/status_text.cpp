@@ -104,12 +104,40 @@ bool is_limited_by_disk(const json& status, const std::vector<json>& findings) {
                                    : std::ranges::any_of(status.value("figures", json::array()), blocks_chain);
 }
 
+/// Names the replicas that have not answered the survey. Their failure may be too recent for any finding.
+std::string silent_replicas(const json& status) {
+  std::string names;
+  const auto add = [&names](const json& node) { names += (names.empty() ? "" : ", ") + field_text(node, "name"); };
+  if (status.contains("chains")) {
+    for (const json& each : silent_hosts(status.at("chains"))) add(each);
+  } else {
+    for (const json& each : status.value("figures", json::array())) {
+      if (!each.contains("lag") && field_text(each, "role") != "none" && field_text(each, "role") != "learner")
+        add(each);
+    }
+  }
+  return names;
+}
+
+std::string served_unless_silent(const json& status) {
+  const std::string silent = silent_replicas(status);
+  return silent.empty() ? "served" : "unconfirmed: no answer from " + silent;
+}
+
+/// While a chain has stopped, a read waits if its key has an uncommitted write, or if it needs a lease.
+std::string read_service(const json& status, const std::vector<json>& findings) {
+  if (std::string outage = outage_text(status, findings, "stops_reads"); !outage.empty()) return outage;
+  const bool is_stopped = reports(findings, "chain_stopped") || reports(findings, "head_unreachable") ||
+                          reports(findings, "write_unanswered");
+  return is_stopped ? "may time out" : served_unless_silent(status);
+}
+
 std::string write_service(const json& status, const std::vector<json>& findings) {
   if (std::string outage = outage_text(status, findings, "stops_writes"); !outage.empty()) return outage;
   if (is_limited_by_disk(status, findings)) return "limited: a disk is full or hangs, so no data can be added";
   if (reports(findings, "write_unanswered")) return "delayed";
   return reports(findings, "memory_full") ? "limited: a replica accepts no more data when its memory is full"
-                                          : "served";
+                                          : served_unless_silent(status);
 }
 
 /// Returns the highest severity, with the codes for the troubleshooting page.
@@ -124,14 +152,14 @@ std::string health_line(const json& status, const std::vector<json>& findings) {
     if (severity != "notice" && seen.insert(code).second) codes += (codes.empty() ? "" : ", ") + code;
   }
   if (!codes.empty()) return (is_critical ? "critical: " : "degraded: ") + codes;
+  if (!silent_replicas(status).empty()) return "unconfirmed";
   return field_text(status, "pending_changes").empty() ? "ok" : "changing";
 }
 
 void list_service(output::listing& listing, const json& status, const std::vector<json>& findings) {
   if (!needs_no_chain(status)) {
-    const std::string no_reads = outage_text(status, findings, "stops_reads");
     listing.add("writes", write_service(status, findings));
-    listing.add("strong reads", no_reads.empty() ? "served" : no_reads);
+    listing.add("strong reads", read_service(status, findings));
   }
   if (!needs_no_chain(status) && status.contains("failures_tolerated")) {
     const auto count = status.at("failures_tolerated").get<std::size_t>();

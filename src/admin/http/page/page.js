@@ -191,7 +191,7 @@ function usageCells({objects, memory_bytes: memory, disk_bytes: disk}, isKnown) 
           [memory, disk].map(bytes => make("td.wide.number", isKnown ? sizeText(bytes) : "–"))];
 }
 
-const isMoving = chain => chain.moving && (chain.learners.length > 0 || chain.replicas.some(id => !chain.wanted.includes(id)));
+const isMoving = chain => chain.moving && (chain.learners.length > 0 || chain.wanted.every(id => chain.replicas.includes(id)));
 const hostState = host => host.leaving ? "leaving" : !host.present ? "absent" : !host.draining ? "present" : host.replicas ? "draining" : "drained";
 const chainState = (chain, copies) =>
   !chain.epoch ? "no view known" : !chain.copies ? "no replica" : chain.copies < copies ? "lacks copies" : chain.moving ? "moving" : "complete";
