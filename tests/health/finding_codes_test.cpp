@@ -497,6 +497,14 @@ TEST_CASE("no vote is advised to move without a majority", "[health]") {
   CHECK(pending() == "waiting for a majority of the voters");
 }
 
+TEST_CASE("a node with a majority does not pass on another one's advice to recover", "[health]") {
+  known_node node;
+  node.report.remote = {{.code = no_majority, .node = {0, 3}, .cause = "run `artillery recover`", .is_remote = true}};
+  const health_report health = node.health();
+  REQUIRE(health.find(no_majority) != nullptr);
+  CHECK_THAT(health.find(no_majority)->text(), Catch::Contains("check the network") && !Catch::Contains("recover"));
+}
+
 TEST_CASE("a missing copy is reported with the node that had it", "[health]") {
   known_node node;
   node.facts.members.at(2).name = "db-c";

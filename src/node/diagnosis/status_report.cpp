@@ -38,6 +38,15 @@ void add_data_chains(const data_chains_health& chains, node_status& status) {
   }
 }
 
+/// A node that misses its chain advises a recovery as the last resort. If this node reaches a majority, that is wrong.
+void correct_advice(const examined_node& node, finding& remote) {
+  const bool misses_chain = remote.code == finding_code::no_majority || remote.code == finding_code::no_chain;
+  if (!misses_chain || !remote.cause.contains("`artillery recover`")) return;
+  if (!node.has_chain() || node.facts.is_private || !has_majority(node.chain, node.lives)) return;
+  remote.cause = "this node does not reach a majority of the voters, although they run";
+  remote.remedy = "If this lasts, check the network of that host, and see the status there";
+}
+
 /// Leaves out what this node knows already. Each node reports an outage of its chain, and one report is enough.
 void add_remote(const examined_node& node, std::vector<finding>& all) {
   const std::size_t own = all.size();
@@ -57,7 +66,7 @@ void add_remote(const examined_node& node, std::vector<finding>& all) {
     if (std::ranges::any_of(std::span{all}.first(own), is_same)) continue;
     // The other node knows `replicas_min`, but its count may be wrong. So this node must miss a copy, too.
     const bool refuses = each.code == finding_code::too_few_replicas && std::ranges::any_of(all, lacks_copies);
-    all.push_back(each);
+    correct_advice(node, all.emplace_back(each));
     if (refuses) all.back().stops_writes = true;
     // A node that stays out, such as a restored one, does not endanger this chain.
     if (each.code == finding_code::chain_conflict && node.has_chain() && node.lives.genesis_of(each.node) == 0)

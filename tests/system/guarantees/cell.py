@@ -25,7 +25,6 @@ class Cell:
         self.processes, self.configuration, self.programs = processes, configuration, programs
         self.cluster, self.ledger, self.notes = Cluster(), Ledger(), []
         self.operator = Operator(self.cluster, self.notes, reads_findings=not programs.without_findings)
-        self.expects_errors = False  # a scenario sets it if it stops the service, or breaks a disk
         count = configuration.chains or 1
         self.tags = [tag_of_chain(chain, count) for chain in range(count)]
         self.etcd = Etcd(processes, programs.etcd, {"etcd": BRIDGE_ADDRESS}) if configuration.etcd else None
@@ -141,7 +140,7 @@ class Cell:
             for key in keys:
                 self.wait_until(f"{node.name} reads {key}", lambda: self.ledger.read(client, key))
 
-    def finish(self):
+    def finish(self, may_log_errors):
         """Every scenario ends with a healthy cluster, in which each node has all data."""
         self.serves()
         self.operator.sees_health()
@@ -152,4 +151,4 @@ class Cell:
         errors = [f"{node.name} logs: {line}" for node in self.cluster if node.log.exists()
                   for line in node.log.read_text(errors="replace").splitlines() if re.search(r"(^|Z  )error  ", line)]
         print(*errors, sep="\n")
-        check(self.expects_errors or not errors, "; ".join(errors[:1]))
+        check(may_log_errors or not errors, "; ".join(errors[:1]))

@@ -20,7 +20,7 @@ from cell import Cell  # noqa: E402
 from configurations import CONFIGURATIONS  # noqa: E402
 from harness import Processes, run, skip  # noqa: E402
 from hosts import make_network  # noqa: E402
-from scenarios import SCENARIOS, reason_to_omit  # noqa: E402
+from scenarios import DISASTERS, SCENARIOS, reason_to_omit  # noqa: E402
 
 ROOT = Path(__file__).resolve().parents[3]
 # Nothing outlives these namespaces, and no packet leaves them.
@@ -58,7 +58,7 @@ def play(given, scenario, configuration, folder):
         cell = Cell(processes, chosen, given)
         try:
             SCENARIOS[scenario](cell)
-            cell.finish()
+            cell.finish(may_log_errors=scenario in DISASTERS)
         except Exception as error:
             print(processes.log_tails(150), traceback.format_exc(), sep="\n")
             cause = (str(error) or repr(error)).splitlines()[0][:400]
