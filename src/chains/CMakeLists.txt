@@ -1,5 +1,5 @@
 # The core and its parts, without input and output. The simulation of many chains uses them, too.
-set(core_sources configs.cpp core.cpp diagnosis.cpp fuller_copy.cpp local_health.cpp metrics.cpp operator_calls.cpp
+set(core_sources configs.cpp core.cpp diagnosis.cpp fuller_copy.cpp host_findings.cpp local_health.cpp metrics.cpp operator_calls.cpp
   placement/departure.cpp placement/holder_check.cpp placement/host_list.cpp placement/placement.cpp placement/planner.cpp placement/replica_host.cpp
   placement/fitness_watch.cpp placement/restart_comparison.cpp placement/restored_chains.cpp placement/move_watch.cpp placement/own_row.cpp pending_changes.cpp resize_checks.cpp
   rebuild/inventory.cpp rebuild/rebuild_call.cpp rebuild/rebuild_checks.cpp rebuild/rebuild_plan.cpp rebuild/rebuilt_chains.cpp

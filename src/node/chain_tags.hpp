@@ -68,7 +68,7 @@ inline constexpr std::string_view unused_data_text = "stored";
 [[nodiscard]] std::optional<chain_tag> parse_chain_tag(std::string_view text);
 
 /// Writes the list in a member's chain tag with 11 bytes for each node, if the tags are too large otherwise.
-/// Releases up to 0.5 cannot read that form, but they refuse the settings that need it.
+/// Releases up to 0.5 cannot read that form, but could not publish the usual one with such tags either.
 void shorten_chain_tag(membership::tag_map& tags, std::string_view key);
 
 /// The user's tags get at least this many bytes with any settings: enough for `zone=northamerica-northeast1-a`.

@@ -254,8 +254,7 @@ std::string cluster::state::explain_no_members() const {
   return "no member answers at the seed " + to_string(seeds.front()) +
          (seeds.size() > 1 ? ", or at " + std::to_string(seeds.size() - 1) + " more" : "") +
          ": check the address, whether a node runs there, and whether firewalls pass TCP and UDP. A member whose "
-         "`accept` "
-         "rejects this node is silent, too";
+         "`accept` rejects this node is silent, too";
 }
 
 void cluster::state::leave(std::uint64_t number, std::string reason, done waiting) {

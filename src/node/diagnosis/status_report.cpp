@@ -41,7 +41,8 @@ void add_data_chains(const data_chains_health& chains, node_status& status) {
 /// A node that misses its chain advises a recovery as the last resort. If this node reaches a majority, that is wrong.
 void correct_advice(const examined_node& node, finding& remote) {
   const bool misses_chain = remote.code == finding_code::no_majority || remote.code == finding_code::no_chain;
-  if (!misses_chain || !remote.cause.contains("`artillery recover`")) return;
+  if (!misses_chain || !remote.cause.contains("`artillery recover`") || node.lives.is_of_other_chain(remote.node))
+    return;
   if (!node.has_chain() || node.facts.is_private || !has_majority(node.chain, node.lives)) return;
   remote.cause = "this node does not reach a majority of the voters, although they run";
   remote.remedy = "If this lasts, check the network of that host, and see the status there";
