@@ -129,6 +129,7 @@ const std::map<finding_code, void (*)(known_node&)> causes_at_node{
     {readmission_delayed,
      [](known_node& at) {
        at.own.view.replicas.pop_back();
+       std::ranges::reverse(at.own.view.replicas);  // only the tail reports it
        at.own.readmissions = {{{0, 3}, at.facts.now + 9s}};
      }},
     {older_release, [](known_node& at) { at.own.without_storage = {at.own.view.replicas.back().id}; }},

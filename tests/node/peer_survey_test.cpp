@@ -102,14 +102,17 @@ TEST_CASE_METHOD(asking_node, "a resize of shards fails if the root has followed
   CHECK(out.results.at(0).resized.former_size == 3);
 }
 
-TEST_CASE_METHOD(asking_node, "the drain of a member that hosts no replica is refused", "[node][drain]") {
+TEST_CASE_METHOD(asking_node, "the drain of a client is refused, and that of a spare goes on", "[node][drain]") {
   facts.replica.view.epoch = 2;
   facts.replica.view.replicas = {{{settings.id, 1}, {}}};
   drain_procedure drain;
   drain.begin(7, b, {}, facts.now);
+  const bool is_spare = GENERATE(false, true);
+  const peer_report of_b{.can_host = is_spare, .voter_port = is_spare ? 7001 : 0};
   after(1ms, [&](node_step& step) { drain.update(step, true); });
-  REQUIRE(out.results.size() == 1);
-  CHECK(out.results[0].error == errc::unknown_member);
+  answer({{b, of_b}, {c, {}}});
+  after(1ms, [&](node_step& step) { drain.update(step, true); });
+  CHECK((!out.results.empty() && out.results[0].error == errc::unknown_member) == !is_spare);
 }
 
 }  // namespace

@@ -14,6 +14,13 @@ namespace {
 
 constexpr duration drain_request_interval = std::chrono::milliseconds{250};
 
+/// Only its answer tells a client from a spare, since neither publishes a replica.
+bool is_client(const node_id& who, const peer_reports& answers) {
+  const auto found = answers.find(who);
+  return found != answers.end() && found->second.voter_port == 0 && !found->second.can_host &&
+         !found->second.is_leaving;
+}
+
 }  // namespace
 
 void drain_procedure::begin(call_id call, const node_id& which, const drain_options& how, time_point now) {
@@ -49,15 +56,18 @@ void drain_procedure::update(node_step& step, bool is_serving) {
 std::optional<call_result> drain_procedure::advance(drain& one, node_step& step) {
   const replication::view& chain = step.newest_view();
   const bool is_drained = std::ranges::count(chain.kept_out, one.node) != 0;
-  const bool may_host = step.lives.is_own(one.node) ? step.settings.has_replica() : step.lives.is_host(one.node);
-  const bool has_part = is_drained || may_host || std::ranges::count(nodes_in_view(chain), one.node) != 0;
-  // A node that is not known may be a former replica, whose drain this call has just undone.
-  if (!has_part && (!one.undoes || step.lives.is_own(one.node)))
+  if (is_drained != one.undoes) return call_result{};
+  const bool is_member = std::ranges::count(step.facts.members, one.node, &membership::member::id) != 0;
+  const bool may_host = step.lives.is_own(one.node) ? step.settings.has_replica() : is_member;
+  const bool is_listed = is_drained || std::ranges::count(nodes_in_view(chain), one.node) != 0;
+  const auto refusal = [&] {
     return call_result{.error = errc::unknown_member,
                        .text = step.lives.name_of(one.node) + " has no part in the chain: it hosts no replica"};
-  if (is_drained != one.undoes) return call_result{};
+  };
+  if (!is_listed && !may_host) return refusal();
   const auto peers = one.survey.update(step.lives.others(), step);
   if (!peers) return std::nullopt;
+  if (!is_listed && is_client(one.node, peers->answered)) return refusal();
   // An older tail ignores requests to readmit a node, and those of clients. In a drain, any node may become the tail.
   const auto older = std::ranges::find_if(peers->answered, [&](const auto& each) {
     if (each.second.runs == peer_report::release::current) return false;

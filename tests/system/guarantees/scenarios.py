@@ -225,7 +225,8 @@ def all_full_then_enlarged(cell):
     keys = fill_all_disks(cell)
     crashed, *others = cell.cluster.nodes
     crashed.kill()
-    cell.wait_until("no chain waits for it", lambda: all(each and crashed not in each for each in cell.chains(others[0])))
+    cell.wait_until("no chain waits for it",
+                    lambda: all(each and crashed not in each for each in cell.chains(others[0])))
     cell.read(others[0], keys[-10:])
     crashed.start()
     for node in cell.cluster:

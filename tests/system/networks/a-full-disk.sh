@@ -23,7 +23,7 @@ is_written k-first || wrong "no write is answered"
 fill b
 for i in 1 2 3 4; do is_written "k-some$i" || wrong "one full disk stops the writes: $(cat "$lab/answer")"; done
 call get k-some4 --name b >/dev/null || wrong "the agent with the full disk does not read"
-call status --name b | grep -q 'is full.*add space' || wrong "the status does not say what to do"
+call status --name b | grep -A1 'is full' | grep -q 'add space' || wrong "the status does not say what to do"
 rm "$lab/b/filler"
 within 30 is_whole || wrong "the replica does not return when there is space"
 within 20 grep -q disk_free "$lab/b.events" || wrong "no event reports the end"

@@ -154,6 +154,7 @@ void cluster_operator::call_drain(host_record& which) {
   const bool undoes = which.role == host_role::undraining;
   const auto done = [this, &which, id, undoes](const auto& result) {
     end_call(drains_[which.at.index]);
+    site_.world.note("the drain ends: " + result.text, which.at.index);
     if (which.at.directory.id == id) on_drain_ended(which, undoes, result.error);
   };
   at->at.process->drain(id, {.undo = undoes}, done);

@@ -138,15 +138,17 @@ std::vector<nlohmann::json> findings_of(const nlohmann::json& status) {
 
 std::vector<problem> problems_of(std::vector<nlohmann::json> findings) {
   std::erase_if(findings, is_routine);
-  std::ranges::stable_sort(findings, {}, [](const nlohmann::json& each) {
+  std::multimap<std::tuple<bool, bool, bool>, const nlohmann::json*> by_urgency;  // keeps the order of equal keys
+  for (const nlohmann::json& each : findings) {
     const std::string severity = field_text(each, "severity");
-    return std::tuple{!stops_calls(each), severity != "critical", severity != "warning"};
-  });
+    by_urgency.emplace(std::tuple{!stops_calls(each), severity != "critical", severity != "warning"}, &each);
+  }
   std::vector<problem> problems;
   std::map<std::string, std::size_t> place_of_cause;
   std::map<std::size_t, std::set<std::size_t>> more_shards;
   std::vector<const nlohmann::json*> firsts;
-  for (const nlohmann::json& each : findings) {
+  for (const auto& [urgency, finding] : by_urgency) {
+    const nlohmann::json& each = *finding;
     if (std::ranges::any_of(findings, [&each](const nlohmann::json& other) { return explains(other, each); })) continue;
     const auto [place, is_new] = place_of_cause.try_emplace(cause_key(each), problems.size());
     if (is_new) {
