@@ -60,7 +60,7 @@ TEST_CASE("the status begins with what works, and names the nodes", "[tool][stat
                                                             "strong reads  served\n"
                                                             "tolerates     the failure of 1 node\n"
                                                             "health        ok\n\n") &&
-                                                     Contains("db-a → db-b → db-c"));
+                                                     Contains("db-a (aaaaaaaa) → db-b (bbbbbbbb) → db-c (cccccccc)"));
 }
 
 TEST_CASE("the status shows failing strong reads beside working writes, with their cause once", "[tool][status]") {
@@ -80,7 +80,7 @@ TEST_CASE("the status shows failing strong reads beside working writes, with the
                                                    "critical      no majority of the voters is available.\n"
                                                    "              Start them.\n"
                                                    "              Or run `artillery recover`.\n\n") &&
-                                            Contains("db-a, db-b, db-c (failed)"));
+                                            Contains("db-c (cccccccc, failed)"));
 }
 
 TEST_CASE("the status shows one full disk once, however many shards it has", "[tool][status]") {
@@ -162,5 +162,5 @@ TEST_CASE("the status of an agent without findings shows its remarks", "[tool][s
                                                    "strong reads  served\n"
                                                    "critical      the head does not answer\n"
                                                    "warning       a disk is slow\n\n") &&
-                                            Contains("db-a → bbbbbbbb → cccccccc"));
+                                            Contains("db-a (aaaaaaaa) → bbbbbbbb → cccccccc"));
 }

@@ -21,7 +21,7 @@ namespace {
 using nlohmann::json;
 using output::field_text;
 
-/// The names of the nodes in a reply. A name that two nodes share gets the start of the id.
+/// The names of the nodes in a reply.
 class node_names {
 public:
   explicit node_names(const json& status) : peers_(status.value("peers", json::object())) {
@@ -34,11 +34,12 @@ public:
     add(field_text(status, "id"), field_text(status, "name"));
   }
 
+  /// Returns "b (0123abcd)", "b (0123abcd, failed)", or only the start of the id.
   [[nodiscard]] std::string name_of(const std::string& id) const {
     const auto found = names_.find(id);
-    if (found == names_.end()) return id.substr(0, 8);
-    const auto has_name = [&](const auto& each) { return each.second == found->second; };
-    return found->second + (std::ranges::count_if(names_, has_name) == 1 ? "" : " (" + id.substr(0, 8) + ")");
+    const std::string trouble = trouble_of(id);
+    if (found == names_.end()) return id.substr(0, 8) + (trouble.empty() ? "" : " (" + trouble + ")");
+    return found->second + " (" + id.substr(0, 8) + (trouble.empty() ? "" : ", " + trouble) + ")";
   }
   /// Returns the node's state in membership. Empty if it is alive, or if the agent does not say.
   [[nodiscard]] std::string trouble_of(const std::string& id) const {
@@ -47,11 +48,7 @@ public:
   }
   [[nodiscard]] std::string list(const json& nodes, const char* between) const {
     std::string text;
-    for (const json& each : nodes) {
-      const std::string id = field_text(each, "id");
-      const std::string trouble = trouble_of(id);
-      text += (text.empty() ? "" : between) + name_of(id) + (trouble.empty() ? "" : " (" + trouble + ")");
-    }
+    for (const json& each : nodes) text += (text.empty() ? "" : between) + name_of(field_text(each, "id"));
     return text;
   }
 
