@@ -143,7 +143,7 @@ void warn_of_outsiders(const table_rows& table, const host_list& hosts, time_poi
 }
 
 /// Each affected chain gets a finding. The text names all of them, so that a status shows it once.
-void examine_copies(const settings& own, const host_list& hosts, status& into) {
+void examine_copies(const settings& own, const host_list& hosts, const survey_answers* answers, status& into) {
   // A replica that has missed a survey may still have its copy, and count for `replicas_min`.
   const auto judge = [&](const chain_status& each) {
     const std::size_t held = each.copies == 0 ? 0 : std::max(each.copies, copies_of(each.view, own, hosts));
@@ -158,7 +158,7 @@ void examine_copies(const settings& own, const host_list& hosts, status& into) {
       if (is_affected(into.chains[i])) detail::finding_sink{into.health.findings, {}, i}.add(code, cause, remedy);
     }
   };
-  add(finding_code::chain_unavailable, "no replica serves ", "", advise_restart(into, hosts));
+  add(finding_code::chain_unavailable, "no replica serves ", "", advise_restart(into, hosts, answers));
   add(finding_code::too_few_replicas, "writes to ",
       " are refused, since `replicas_min` requires " + std::to_string(own.replicas_min) + " replicas",
       "start more nodes, or lower it (artillery agent --replicas-min)" + advise_drain(into));
@@ -211,7 +211,7 @@ status status_of(const settings& own, const table_rows& table, const host_list& 
                                                          : explain_restoring(known));
     return known;
   }
-  examine_copies(own, hosts, known);
+  examine_copies(own, hosts, answers, known);
   found.add(finding_code::stop_unsafe, why_not_to_stop(known, own.replicas_min));
   if (own.hosts_replicas && own.copies != known.copies && table.cluster.resized_at == 0)
     found.about(own.id).add(finding_code::settings_differ,

@@ -46,6 +46,14 @@ std::optional<held_copy> copy_beyond(const replication::version& last, std::size
   return fuller_than(own, chain, self, answers, hosts).value_or(held_copy{self, own.last->seq});
 }
 
+std::optional<node_id> returning_replica(std::size_t chain, const replication::view& view,
+                                         const survey_answers& answers) {
+  const auto found = std::ranges::find_if(answers, [&](const auto& of) {
+    return has_replica_at(view, of.first) && report_from(of.first, chain, answers).is_returning;
+  });
+  return found == answers.end() ? std::nullopt : std::optional{found->first};
+}
+
 restart_plan plan_restarts(const status& surveyed, const survey_answers& answers, const std::set<std::size_t>& hosted) {
   const auto name_of = [&](const node_id& id) {
     const auto found = std::ranges::find(surveyed.hosts, id, &host_status::id);
@@ -58,11 +66,8 @@ restart_plan plan_restarts(const status& surveyed, const survey_answers& answers
     const chain_status& each = surveyed.chains[i];
     if (each.copies != 0) continue;
     const std::string chain = "shard " + std::to_string(i);
-    const auto returning = std::ranges::find_if(answers, [&](const auto& of) {
-      return has_replica_at(each.view, of.first) && report_from(of.first, i, answers).is_returning;
-    });
-    if (returning != answers.end()) {
-      automatic += ' ' + name_of(returning->first) + " restarts " + chain + " from its disk: wait for that.";
+    if (const auto returning = returning_replica(i, each.view, answers)) {
+      automatic += ' ' + name_of(*returning) + " restarts " + chain + " from its disk: wait for that.";
     } else if (each.fuller_copy) {
       plan.report.fuller_copy = each.fuller_copy->node;
       elsewhere += " For " + chain + ", " + name_of(each.fuller_copy->node) +

@@ -33,4 +33,8 @@ struct restart_plan {
                                          const std::set<std::size_t>& hosted);
 [[nodiscard]] recovery_report describe_rebuild(std::error_code error, const rebuild_report& rebuilt);
 
+/// Returns a node that is about to restart the chain from its disk (R14), so that the chain needs no recovery.
+[[nodiscard]] std::optional<node_id> returning_replica(std::size_t chain, const replication::view& view,
+                                                       const survey_answers& answers);
+
 }  // namespace artillery::chains

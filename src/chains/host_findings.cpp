@@ -5,6 +5,7 @@
 #include <set>
 #include <vector>
 
+#include "chains/fuller_copy.hpp"
 #include "chains/placement/placement.hpp"
 #include "chains/placement/planner.hpp"
 #include "node/diagnosis/findings.hpp"
@@ -133,24 +134,26 @@ std::string advise_drain(const status& known) {
 }
 
 /// A chain can be restarted only at a node that has a replica of it. A drain gives it one.
-std::string advise_restart(const status& known, const host_list& hosts) {
+std::string advise_restart(const status& known, const host_list& hosts, const survey_answers* answers) {
   // Silence is no evidence of a loss: the trouble may be the network of this node.
   const auto is_silent = [&](const host_status& each) {
     return each.runs && !each.has_answered && has_last_copy(known, each.id);
   };
-  if (std::ranges::any_of(known.hosts, &host_status::has_answered) && std::ranges::any_of(known.hosts, is_silent))
+  if (answers != nullptr && std::ranges::any_of(known.hosts, is_silent))
     return "These nodes run, but have not answered: " + name_hosts(known, is_silent) +
            ". Check their load and the network, and see the status there";
   std::set<node_id> lost;
   std::string restores;
   std::size_t count = 0;
   for (std::size_t i = 0; i < known.chains.size(); ++i) {
-    if (known.chains[i].copies != 0 || ++count > advised_commands_max) continue;
+    const bool returns = answers != nullptr && returning_replica(i, known.chains[i].view, *answers);
+    if (known.chains[i].copies != 0 || returns || ++count > advised_commands_max) continue;
     const std::vector<node_id>& wanted = known.chains[i].wanted;
     if (std::ranges::none_of(wanted, [&](const node_id& each) { return hosts.is_present(each); }))
       lost.insert(wanted.begin(), wanted.end());
     restores += (count == 1 ? "`" : ", `") + ("artillery restore FILE --shard " + std::to_string(i)) + '`';
   }
+  if (count == 0) return "Wait: they restart from the disks of their nodes";
   const std::string drains = drain_commands(known, [&lost](const node_id& each) { return lost.contains(each); });
   return "Start the nodes that held the data, and wait for them. Only if it is lost for good, run " +
          (drains.empty() ? "" : drains + ", and then ") +

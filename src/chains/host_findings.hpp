@@ -25,8 +25,8 @@ std::string name_chains(const status& known, Predicate holds) {
 
 /// Follows the advice to start more nodes. Empty unless a drain would give some chain another replica.
 [[nodiscard]] std::string advise_drain(const status& known);
-/// Returns the remedy for the chains that no replica serves.
-[[nodiscard]] std::string advise_restart(const status& known, const host_list& hosts);
+/// Returns the remedy for the chains that no replica serves. `answers` is null without a survey.
+[[nodiscard]] std::string advise_restart(const status& known, const host_list& hosts, const survey_answers* answers);
 /// Adds the findings. `into` must have its chains and hosts already.
 void warn_of_placement(const settings& own, const table_rows& table, const host_list& hosts, time_point now,
                        status& into);

@@ -367,6 +367,18 @@ TEST_CASE("nodes that miss a survey are no evidence of lost copies", "[chains][p
   CHECK_THAT(none_serves.find(chain_unavailable)->remedy, Contains("have not answered") && !Contains("artillery"));
 }
 
+TEST_CASE("no recovery is advised for a shard that restarts from its disks", "[chains][placement]") {
+  ideal_fleet fleet{1, 1};
+  const node_id only = add_nodes(fleet, 1).front();
+  require_rest(fleet);
+  const bool is_returning = GENERATE(false, true);
+  const artillery::chains::survey_answers answers{{only, {{.chain = 0, .is_returning = is_returning}}}};
+  const auto known = artillery::chains::status_of(fleet.settings(), fleet.rows(), fleet.hosts(), &answers, fleet.now());
+  const artillery::finding* const outage = known.health.find(artillery::finding_code::chain_unavailable);
+  REQUIRE(outage != nullptr);
+  CHECK(outage->remedy.contains("`artillery recover`") == !is_returning);
+}
+
 TEST_CASE("repairs go on while a third of the nodes is absent", "[chains][placement]") {
   ideal_fleet fleet{6, 3};
   const std::vector<node_id> all = add_nodes(fleet, 6);

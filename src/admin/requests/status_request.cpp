@@ -27,6 +27,12 @@ using nlohmann::json;
 /// If this node is not ready, it knows the cause of a silent table better.
 health_report with_outages(health_report known, const health_report& surveyed) {
   const bool is_ready = known.is_ready();
+  // `recover` decides by such a survey, so only the survey can advise it.
+  const finding* const outage = surveyed.find(finding_code::chain_unavailable);
+  for (finding& each : known.findings) {
+    if (each.code == finding_code::chain_unavailable)
+      each.remedy = outage != nullptr ? outage->remedy : "A replica has answered since, so ask for the status again";
+  }
   for (const finding& each : surveyed.findings) {
     const auto is_same = [&each](const finding& one) { return one.code == each.code && one.chain == each.chain; };
     if (each.stops_calls() && (each.chain || is_ready) && std::ranges::none_of(known.findings, is_same))

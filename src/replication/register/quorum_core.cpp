@@ -247,7 +247,7 @@ void quorum_core::continue_change(voter_change_procedure::step next, time_point 
   }
   auto& result = std::get<voter_change_procedure::result>(next);
   if (!result.explanation.empty())
-    out.deliver(quorum_notice{log_level::error, "the voters were not changed: " + result.explanation});
+    out.deliver(quorum_notice{log_level::warning, "the voters were not changed: " + result.explanation});
   if (!result.error) {
     const std::string count = std::to_string(result.now.voters.size());
     out.deliver(quorum_notice{log_level::info, "the chain has " + count + " voters from now on"});
