@@ -59,13 +59,14 @@ endif()
 
 # The agent's option --http.
 if(ARTILLERY_PYTHON)
-  foreach(subject IN ITEMS requests health majority viewers counts figures prometheus)
+  foreach(subject IN ITEMS requests health majority viewers counts figures alerts prometheus)
     add_test(NAME "tool: HTTP, ${subject}"
       COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/http_test.py" ${subject} $<TARGET_FILE:artillery>
         "${PROJECT_SOURCE_DIR}/build/prometheus/usr/bin/promtool")
     set_tests_properties("tool: HTTP, ${subject}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 LABELS tool)
   endforeach()
-  set_property(TEST "tool: HTTP, prometheus" APPEND PROPERTY LABELS system)
+  set_property(TEST "tool: HTTP, alerts" "tool: HTTP, prometheus" APPEND PROPERTY LABELS system)
+  set_tests_properties("tool: HTTP, alerts" PROPERTIES ${artillery_computing_tests} TIMEOUT 300)
   if(NOT ARTILLERY_SANITIZE)
     add_test(NAME "tool: the live page in Chromium"
       COMMAND "${ARTILLERY_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/page_test.py" $<TARGET_FILE:artillery>)

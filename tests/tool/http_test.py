@@ -1,4 +1,4 @@
-"""Tests artillery agent --http. Arguments: the subject, the command, and for the subject prometheus also promtool."""
+"""Tests artillery agent --http. Arguments: the subject, the command, and promtool."""
 
 import concurrent.futures
 import json
@@ -16,6 +16,7 @@ from http_agents import HttpCluster  # noqa: E402
 
 subject, artillery = sys.argv[1:3]
 HERE = pathlib.Path(__file__).resolve().parent
+MONITORING = HERE.parents[1] / "tools/packaging/monitoring"
 HOSTILE = '<b>"a\\b"\n\x1b\u202eאב'.encode()
 
 
@@ -182,15 +183,23 @@ def metrics_of_many_chains():
         return a.get("/metrics").body
 
 
-def prometheus(cluster):
+def run_promtool(*words, text=None):
+    """Has no time limit besides ctest's: promtool waits for nothing, and computes for as long as the host needs."""
     promtool = sys.argv[3]
     if not os.access(promtool, os.X_OK):
         skip(f"there is no {promtool}; ./dev test --tier system unpacks it")
+    run = subprocess.run([promtool, *words], input=text, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    check(run.returncode == 0, f"promtool {words}: {run.stdout.decode()}")
 
-    def run_promtool(*words, text=None):
-        run = subprocess.run([promtool, *words], input=text, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=TIMEOUT)
-        check(run.returncode == 0, f"promtool {words}: {run.stdout.decode()}")
 
+def alerts(_):
+    run_promtool("test", "rules", HERE / "http_alerts.yml")
+    untested = set(re.findall(r"- alert: (\w+)", (MONITORING / "alerts.yml").read_text()))
+    untested -= set(re.findall(r'alertname="(\w+)"[^\n]*value: 1', (HERE / "http_alerts.yml").read_text()))
+    check(not untested, f"http_alerts.yml has an outage for {untested}")
+
+
+def prometheus(cluster):
     agent = cluster.start(HOSTILE + b"\xff", "--expect", "2", "--dir", f"{cluster.folder}/a", "--redis", "127.0.0.1:0")
     run_promtool("check", "metrics", text=agent.get("/metrics").body.encode())
     cluster.start("b", "--expect", "2", "--dir", f"{cluster.folder}/b")
@@ -210,14 +219,9 @@ def prometheus(cluster):
     check(len(series) == len(set(series)), "no series occurs twice")
     check(not re.search("[\x1b\u202e]", subprocess.check_output(agent.command("members")).decode()), "names stay text in tables")
 
-    files = HERE.parents[1] / "tools/packaging/monitoring"
-    run_promtool("test", "rules", HERE / "http_alerts.yml")
-    untested = set(re.findall(r"- alert: (\w+)", (files / "alerts.yml").read_text()))
-    untested -= set(re.findall(r'alertname="(\w+)"[^\n]*value: 1', (HERE / "http_alerts.yml").read_text()))
-    check(not untested, f"http_alerts.yml has an outage for {untested}")
-    dashboard = (files / "dashboard.json").read_text()
+    dashboard, alert_rules = ((MONITORING / name).read_text() for name in ("dashboard.json", "alerts.yml"))
     queries = [target["expr"] for panel in json.loads(dashboard)["panels"] for target in panel["targets"]]
-    groupings = re.findall(r"\b(?:by|on) \((.*?)\)", (files / "alerts.yml").read_text())
+    groupings = re.findall(r"\b(?:by|on) \((.*?)\)", alert_rules)
     merging = {each for each in groupings if not each.startswith(("job, namespace", "instance, cluster, node"))}
     selectors = re.findall(r"\b(?:artillery|process)_\w+\{.*?\}", " ".join(queries))
     merging |= {each for each in selectors if 'job="$job", namespace="$namespace", cluster="$cluster"' not in each}
@@ -227,11 +231,11 @@ def prometheus(cluster):
     run_promtool("check", "rules", as_rules)
     run_promtool("check", "metrics", text=(of_many := metrics_of_many_chains()).encode())
     metrics += of_many
-    texts = dashboard + (files / "alerts.yml").read_text() + (HERE.parents[1] / "docs/operating/monitoring.md").read_text()
+    texts = dashboard + alert_rules + (HERE.parents[1] / "docs/operating/monitoring.md").read_text()
     unknown = {name for name in re.findall(r"\b(?:artillery|process)_\w+", texts) if "\n" + name not in metrics}
     check(not unknown, f"dashboard, alerts and documentation name only metrics that exist, not {unknown}")
 
 
 with HttpCluster(artillery) as agents:
     {"requests": requests, "health": health, "majority": majority, "viewers": viewers, "counts": counts,
-     "figures": figures, "prometheus": prometheus}[subject](agents)
+     "figures": figures, "alerts": alerts, "prometheus": prometheus}[subject](agents)

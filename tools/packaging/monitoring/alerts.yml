@@ -10,10 +10,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer. Check that its agent runs with --http."
 
+      # For the next alert. A subquery would compute six hours of these times anew at each evaluation.
+      - record: instance:artillery_agent_ready:timestamp
+        expr: timestamp(artillery_agent_ready)
+
       - alert: ArtilleryAllAgentsDown
         # The second part finds a cluster that shares its job with others, or whose targets service discovery has removed.
         # Its last `unless` drops a former job or namespace: one of its agents has answered later, under other labels.
-        # The job with the newest sample is never dropped. The subqueries reach further back than the six hours, to cover their step.
+        # The job with the newest sample is never dropped. A job from before these rules were installed counts as time 0.
         expr: >
           max by (job, namespace) (up{job=~".*artillery.*"}) == 0
           or on (job, namespace)
@@ -23,9 +27,11 @@ groups:
             max by (job, namespace, cluster) (
               0 * last_over_time(artillery_agent_ready{instance!=""}[6h])
               + on (instance, cluster, node) group_left max by (instance, cluster, node) (
-                timestamp(artillery_agent_ready) or max_over_time(timestamp(artillery_agent_ready)[6h5m:1m])
+                last_over_time(instance:artillery_agent_ready:timestamp[6h])
               )
-            ) > max by (job, namespace, cluster) (max_over_time(timestamp(artillery_agent_ready)[6h5m:1m]))
+            ) > max by (job, namespace, cluster) (
+              last_over_time(instance:artillery_agent_ready:timestamp[6h]) or 0 * last_over_time(artillery_agent_ready[6h])
+            )
           ))
         for: 1m
         labels: {severity: critical}
