@@ -213,7 +213,10 @@ TEST_CASE("after a write attempt times out, the client requests the view repeate
   const std::size_t at_first = client.views_asked_of(2);
   client.pass(450ms);
   CHECK(client.views_asked_of(2) == at_first);
-  client.pass(600ms);  // no answer to the first attempt
+  for (int i = 0; i < 6; ++i) {  // no answer to the first attempt, and no newer view
+    client.pass(100ms);
+    client.tell_view(2, asked_client::chain(1, {1, 2}));
+  }
   const std::size_t asked = client.views_asked_of(2);
   CHECK(asked >= at_first + 2);
   client.tell_view(2, asked_client::chain(2, {2, 1}));
@@ -229,9 +232,37 @@ TEST_CASE("a write that takes longer than the attempt timeout is not resent whil
   for (int i = 0; i < 20; ++i) {
     client.pass(900ms);           // longer than one attempt
     client.tell_settings(1, {});  // shows that the replica is alive, but answers nothing
+    client.tell_view(2, asked_client::chain(1, {1, 2}));
   }
   CHECK(client.writes_to(1, write_request::kind::put).size() == 1);
   CHECK(client.views_asked_of(2) > 2);  // another replica may be the head by now
+}
+
+TEST_CASE("the view requests of a client do not grow with the number of its slow calls", "[replication][client]") {
+  asked_client client;
+  client.write(1);
+  client.open_session(1);
+  const std::size_t at_first = client.views_asked_of(2);
+  for (request_id request = 2; request <= 200; ++request) {  // for two seconds
+    client.write(request);
+    client.pass(10ms);
+    for (const std::uint64_t node : {1U, 2U}) client.tell_view(node, asked_client::chain(1, {1, 2}));
+  }
+  CHECK(client.views_asked_of(2) > at_first);
+  CHECK(client.views_asked_of(2) <= at_first + static_cast<std::size_t>(2s / client_config{}.retry_max));
+}
+
+TEST_CASE("a replica that refuses many calls is asked for its view once, until it answers", "[replication][client]") {
+  asked_client client;
+  for (request_id request = 1; request <= 20; ++request) client.write(request);
+  client.tell_settings(1, {});
+  client.open_session(1);
+  const std::size_t at_first = client.views_asked_of(1);
+  for (request_id request = 1; request < 20; ++request) client.refuse_write(request, reply_status::not_serving);
+  CHECK(client.views_asked_of(1) == at_first + 1);
+  client.tell_view(1, asked_client::chain(1, {1, 2}));
+  client.refuse_write(20, reply_status::not_serving);
+  CHECK(client.views_asked_of(1) == at_first + 2);
 }
 
 TEST_CASE("a client limits its writes in flight to the results_per_session_max of the chain", "[replication][client]") {

@@ -257,7 +257,7 @@ void client_core::receive(const connection& from, const bytes& frame, time_point
     case frame_kind::read_reply: return read_answered(*at, frame, now, out);
     case frame_kind::query_reply: return query_answered(*at, frame, now, out);
     case frame_kind::write_reply: return write_answered(*at, frame, now, out);
-    case frame_kind::view_reply: return adopt(frame, now, out);
+    case frame_kind::view_reply: at->stream.owes_view = false; return adopt(frame, now, out);
     case frame_kind::ping: return peers_.send(*at, frame_kind::pong, out, padding_of(frame));
     case frame_kind::pong: return read_router::on_pong(*at, now);
     case frame_kind::settings: return settings_told(*at, frame, now, out);
@@ -292,9 +292,9 @@ void client_core::welcomed(client_peer& which, const certified_peer& by, const b
   which.greeted = message->from;
   which.stream.version = message->speaks;
   if (&which == peers_.head()) write_router_.drop_relay();
-  const endpoint at = which.link.to();
-  if (peers_.shows_new_chain(*message, at, config_)) forget_chain(now, out);
-  const client_peer* const still = peers_.find(at);
+  const std::uint64_t stream = which.link.number();
+  if (peers_.shows_new_chain(*message, which.link.to(), config_)) forget_chain(now, out);
+  client_peer* const still = peers_.find(stream);
   if (still != nullptr && message->epoch > view().epoch) peers_.ask_view(*still, out);
   unpark(now, out);
 }
@@ -351,6 +351,12 @@ std::uint64_t client_core::writes_at_once() const noexcept {
 void client_core::doubt_view(time_point now, client_effects& out) {
   if (requests_.empty()) return peers_.trust_view();
   peers_.doubt_view(config_.retry_min, now, out);
+}
+
+/// An attempt has no answer in time. The replicas that are asked for the view then probe the head. On a chain that is
+/// only slow, every call gets here, and as many answers with the whole view would slow it further.
+void client_core::report_delay(time_point now, client_effects& out) {
+  peers_.doubt_view(config_.retry_max, now, out);
 }
 
 void client_core::adopt(const bytes& frame, time_point now, client_effects& out) {
@@ -683,7 +689,7 @@ void client_core::written(client_request& op, const write_reply& reply, time_poi
   pump(now, out);
 }
 
-void client_core::refused(client_request& op, reply_status status, const client_peer& from, time_point now,
+void client_core::refused(client_request& op, reply_status status, client_peer& from, time_point now,
                           client_effects& out) {
   // A head without forwarding cannot answer `unsettled`. When it leaves the chain, it refuses writes that it passed on.
   if (status == reply_status::not_serving && !op.is_read && from.stream.version < stream_version_with_forwarding)
@@ -830,12 +836,12 @@ void client_core::act(client_request& op, time_point now, client_effects& out) {
   op.act_at = time_point::max();
   if (op.state != request_phase::sent && op.state != request_phase::resting) {
     if (op.is_read || op.attempts != 0) return;
-    return doubt_view(now, out);  // the other replicas then probe the head
+    return report_delay(now, out);
   }
   if (op.state == request_phase::sent) {
     const auto due = op.is_read ? answer_due_at(op, peers_, config_.attempt_timeout) : std::nullopt;
     if (due && *due > now) return requests_.arm(op, *due);
-    doubt_view(now, out);
+    report_delay(now, out);
     // While its link holds, the head has the write or is receiving it, and will answer there. Another copy would only
     // arrive behind the first.
     if (!op.is_read) return requests_.extend_attempt(op, config_.attempt_timeout, now);

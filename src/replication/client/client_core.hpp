@@ -131,6 +131,7 @@ private:
   [[nodiscard]] std::uint64_t writes_at_once() const noexcept;
 
   void doubt_view(time_point now, client_effects& out);
+  void report_delay(time_point now, client_effects& out);
   void adopt(const bytes& frame, time_point now, client_effects& out);
   void forget_chain(time_point now, client_effects& out);
   void peers_changed(std::vector<client_peer> before, time_point now, client_effects& out);
@@ -162,7 +163,7 @@ private:
                                         const client_peer& from) const;
   void tail_answered(write_reply reply, time_point now, client_effects& out);
   void written(client_request& op, const write_reply& reply, time_point now, client_effects& out);
-  void refused(client_request& op, reply_status status, const client_peer& from, time_point now, client_effects& out);
+  void refused(client_request& op, reply_status status, client_peer& from, time_point now, client_effects& out);
   void only_head_knows(client_request& op, time_point now, client_effects& out);
   void session_gone(client_request& op, time_point now, client_effects& out);
 

@@ -65,16 +65,16 @@ void peer_table::send(const client_peer& to, frame_kind kind, network_effects& o
 
 // --- view ---
 
-void peer_table::ask_view(const client_peer& which, network_effects& out) {
-  if (which.link.open()) send(which, frame_kind::view_request, out);
+void peer_table::ask_view(client_peer& which, network_effects& out) {
+  if (which.link.open() && !std::exchange(which.stream.owes_view, true)) send(which, frame_kind::view_request, out);
 }
 
 void peer_table::doubt_view(duration pause, time_point now, network_effects& out) {
-  const bool asked_lately = views_asked_at_ != time_point::min() && now < views_asked_at_ + pause;
-  if (!view_may_change() || asked_lately) return;
-  views_asked_at_ = now;
+  if (!view_may_change()) return;
   doubts_view_ = true;
-  for (const client_peer& each : peers_) ask_view(each, out);
+  if (views_asked_at_ != time_point::min() && now < views_asked_at_ + pause) return;
+  views_asked_at_ = now;
+  for (client_peer& each : peers_) ask_view(each, out);
 }
 
 bool peer_table::is_of_other_chain(std::uint64_t epoch) const noexcept {
@@ -151,6 +151,7 @@ void peer_table::hash(detail::state_hash& into, time_point now) const {
     into.add(each.node).add(each.greeted.node).add(each.greeted.incarnation);
     each.link.hash(into, now);
     if (each.stream.listens_for != 0) into.add(each.stream.listens_for);
+    into.add(each.stream.owes_view);
   }
 }
 

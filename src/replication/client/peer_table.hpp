@@ -36,6 +36,7 @@ struct client_peer {
     std::uint64_t reads_answered = 0;
     std::uint64_t listens_for = 0;  // the session whose writes this replica may answer as the tail
     bool has_polled = false;
+    bool owes_view = false;  // a view request has no answer yet
     bool is_of_other_cluster = false;
     time_point part_came_at = time_point::min();    // when part of a long frame last arrived
     time_point answer_came_at = time_point::min();  // when a read that is no poll was last answered
@@ -87,7 +88,8 @@ public:
     out.send(to.link.connection(), scratch_.header, scratch_.body);
   }
 
-  void ask_view(const client_peer& which, network_effects& out);
+  /// Does nothing while an earlier request is open. Its answer comes after whatever made the client ask again.
+  void ask_view(client_peer& which, network_effects& out);
   /// Asks every reachable replica for a newer view, at most once within `pause`.
   void doubt_view(duration pause, time_point now, network_effects& out);
   void trust_view() noexcept { doubts_view_ = false; }
