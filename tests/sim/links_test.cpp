@@ -214,6 +214,20 @@ TEST_CASE("beside an upload at 20 Mbit/s, a message for a subscription takes les
   });
 }
 
+TEST_CASE("beside an upload at 400 kbit/s, the wait of a message does not keep growing", "[membership][links]") {
+  members two{2};
+  two.subscribe(1, true);
+  two.world().set_faults({.stream_bytes_per_ms = 50, .stream_frames_take_time = true});
+  calls parts;
+  for (int i = 0; i < 3; ++i) parts.push_back(two.send(0, 1, "part", 1'000'000, {.timeout = 2min}));
+  calls moves;
+  for (int i = 0; i < 110; ++i, two.world().run_for(500ms)) moves.push_back(two.send(0, 1, members::own_topic, 40));
+  CHECK(two.await(parts, 7s) == results{{{}, parts.size()}});
+  two.drain();
+  // The smallest window alone takes a third of a second.
+  CHECK(std::ranges::all_of(moves, [&](std::uint64_t each) { return two.time_taken(each) < 1200ms; }));
+}
+
 TEST_CASE("after a lost connection, a message that has arrived is confirmed without being sent again",
           "[membership][links]") {
   members two{2};

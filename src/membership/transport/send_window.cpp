@@ -15,7 +15,7 @@ namespace {
 constexpr duration queue_time_target = std::chrono::milliseconds{50};
 /// About the first window of TCP. Delays that others cause must not stop a link.
 constexpr std::size_t window_size_min = std::size_t{16} << 10U;
-/// Long enough for the queue that a larger window has left to drain.
+/// Long enough to see how much the delay that other traffic causes varies.
 constexpr duration late_spell_length = std::chrono::seconds{1};
 /// Other traffic may end unnoticed. So the window is tried at its smallest again after this time.
 constexpr duration tolerance_length = std::chrono::seconds{15};
@@ -24,24 +24,29 @@ constexpr std::size_t pieces_per_window = 4;
 
 }  // namespace
 
-duration queue_gauge::own_part(duration delay, bool is_at_floor, time_point now) {
+duration queue_gauge::own_part(duration delay, window sent_with, time_point now) {
   lowest_ = std::min(delay, lowest_.value_or(delay));
   const duration own = delay - (now < tolerated_until_ ? tolerated_ : *lowest_);
-  if (!is_at_floor || mutant(mutation::yields_to_other_traffic)) {
+  if (sent_with == window::other || mutant(mutation::yields_to_other_traffic)) {
     late_.reset();
   } else if (!late_) {
-    if (own > queue_time_target) late_ = {.began_at = now, .lowest = delay, .highest = delay};
+    if (own > queue_time_target) late_ = {.began_at = now, .lowest = delay, .highest = *lowest_};
   } else if (now - late_->began_at < late_spell_length) {
     late_->lowest = std::min(late_->lowest, delay);
-    late_->highest = std::max(late_->highest, delay);
+    if (sent_with == window::smallest) late_->highest = std::max(late_->highest, delay);
   } else {
     // Letting the lowest delay merely age would add this link's own queue to it again and again.
     lowest_ = late_->lowest;
-    tolerated_ = late_->highest;
+    tolerated_ = std::max(late_->lowest, late_->highest);
     tolerated_until_ = now + tolerance_length;
     late_.reset();
   }
   return std::max(own, duration::zero());
+}
+
+queue_gauge::window send_window::window_of(const frame& sent) noexcept {
+  if (sent.ahead < window_size_min) return queue_gauge::window::smallest;
+  return sent.ahead < 2 * window_size_min ? queue_gauge::window::nearly_smallest : queue_gauge::window::other;
 }
 
 std::size_t send_window::size() const {
@@ -56,12 +61,12 @@ std::size_t send_window::piece_size() const {
 
 void send_window::add_message(std::uint64_t number, std::size_t size, time_point now) {
   last_number_ = number;
-  frames_.push_back({number, pieces_ + 1, size, now});
+  frames_.push_back({number, pieces_ + 1, size, unconfirmed_, now});
   unconfirmed_ += size;
 }
 
 void send_window::add_piece(std::size_t size, time_point now) {
-  frames_.push_back({last_number_ + 1, ++pieces_, size, now});
+  frames_.push_back({last_number_ + 1, ++pieces_, size, unconfirmed_, now});
   unconfirmed_ += size;
 }
 
@@ -72,7 +77,7 @@ std::optional<duration> send_window::confirm(std::uint64_t frame::* mark, std::u
     const frame& confirmed = frames_[first_];
     unconfirmed_ -= confirmed.size;
     untimed_ += confirmed.size;
-    newest_sent_at_ = confirmed.sent_at;
+    newest_ = confirmed;
     took = now - confirmed.sent_at;
   }
   if (2 * first_ >= frames_.size()) {
@@ -85,11 +90,12 @@ std::optional<duration> send_window::confirm(std::uint64_t frame::* mark, std::u
 /// Within a round trip, the window at most doubles or halves.
 void send_window::note_arrival(time_point there, time_point now) {
   const std::size_t confirmed = std::exchange(untimed_, 0);
-  if (confirmed == 0 || !newest_sent_at_) return;
+  if (confirmed == 0 || !newest_) return;
   const std::size_t before = size();
   // Otherwise, a quick arrival says nothing about a larger window.
   const bool is_used = 2 * (unconfirmed_ + confirmed) >= before;
-  const duration queued = gauge_.own_part(there - *newest_sent_at_, is_used && before <= 2 * window_size_min, now);
+  const queue_gauge::window sent_with = is_used ? window_of(*newest_) : queue_gauge::window::other;
+  const duration queued = gauge_.own_part(there - newest_->sent_at, sent_with, now);
   const duration spare = std::max(queue_time_target - queued, -queue_time_target / 2);
   if (spare > duration::zero() && !is_used) return;
   const std::int64_t change = spare * static_cast<std::int64_t>(std::min(confirmed, before)) / queue_time_target;

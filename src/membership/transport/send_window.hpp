@@ -17,16 +17,23 @@ namespace artillery::membership {
 /// other traffic. Yielding to it would only starve this link.
 class queue_gauge {
 public:
-  /// Returns the part of this delay that a smaller window would save. `is_at_floor`: the window is in use, and about as
-  /// small as it gets.
-  [[nodiscard]] duration own_part(duration delay, bool is_at_floor, time_point now);
+  /// The window with which a frame was sent. The present one says nothing about the frame's delay, since the queue of a
+  /// larger window takes seconds to drain on a slow path.
+  enum class window : std::uint8_t {
+    smallest,
+    nearly_smallest,
+    other,  ///< larger, or not in use
+  };
+
+  /// Returns the part of this delay that a smaller window would save.
+  [[nodiscard]] duration own_part(duration delay, window sent_with, time_point now);
 
 private:
-  /// The delays since the smallest window has become late.
+  /// The delays since a small window has become late.
   struct late_spell {
     time_point began_at;
     duration lowest;
-    duration highest;
+    duration highest;  ///< with the smallest window; a larger one would add its own queue with each spell
   };
 
   std::optional<duration> lowest_;
@@ -60,7 +67,7 @@ public:
   }
   /// The newest confirmed frame has arrived at this time of the peer's clock.
   void note_arrival(time_point there, time_point now);
-  [[nodiscard]] bool has_had_receipt() const noexcept { return newest_sent_at_.has_value(); }
+  [[nodiscard]] bool has_had_receipt() const noexcept { return newest_.has_value(); }
 
   void hash(detail::state_hash& into) const { into.add(frames_.size() - first_).add(unconfirmed_).add(size_); }
 
@@ -69,9 +76,11 @@ private:
     std::uint64_t number;  ///< the lowest receipt of a message that covers it
     std::uint64_t pieces;  ///< likewise, of pieces
     std::size_t size;
+    std::size_t ahead;  ///< the unconfirmed bytes when it was sent
     time_point sent_at;
   };
 
+  [[nodiscard]] static queue_gauge::window window_of(const frame& sent) noexcept;
   [[nodiscard]] std::size_t size() const;
   std::optional<duration> confirm(std::uint64_t frame::* mark, std::uint64_t value, time_point now);
 
@@ -81,8 +90,8 @@ private:
   std::size_t size_ = 0;  // before the limits apply
   std::uint64_t last_number_ = 0;
   std::uint64_t pieces_ = 0;
-  std::optional<time_point> newest_sent_at_;  // of the confirmed frames
-  std::size_t untimed_ = 0;                   // bytes that were confirmed since the last `note_arrival`
+  std::optional<frame> newest_;  // of the confirmed frames
+  std::size_t untimed_ = 0;      // bytes that were confirmed since the last `note_arrival`
   queue_gauge gauge_;
 };
 
