@@ -1,6 +1,7 @@
 // The events of a process of which a member learns late, or only after its end.
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "catch.hpp"
 #include "membership/mutant.hpp"
@@ -68,6 +69,28 @@ TEST_CASE("a listed sender causes one gap, unless it ended before this node join
   const auto missed = std::get<membership::gap>(t.out.events.front());
   CHECK((missed.origin == t.visitor.id && missed.first == 1 && missed.count == 5));
   CHECK(t.out.count<membership::user_event>() == 0);
+}
+
+TEST_CASE("a sender that returns causes a gap, even if its failure is dated before this node joined",
+          "[membership][events]") {
+  established t;  // to a machine that was frozen meanwhile, a failure seems older than it is
+  membership::claim heard = t.visitor.claim();
+  heard.state = membership::member_state::failed;
+  heard.age = 1min;
+  std::vector<std::byte> frame;
+  membership::write_frame(frame, detail::cluster_tag("default"), true,
+                          membership::push_pull{.last = true, .entries = {{t.other.claim()}, {heard, 5}}});
+  const auto stream = connection::stream(2, t.other.at);
+  t.core.link(stream, link_state::up, t.now, t.out);
+  t.core.receive(stream, frame, t.now, t.out);
+  REQUIRE(t.state_of(t.visitor) == membership::member_state::failed);
+  CHECK(t.out.count<membership::gap>() == 0);
+  peer returned = t.visitor;
+  ++returned.incarnation;
+  t.meet(returned);
+  REQUIRE(t.out.count<membership::gap>() == 1);
+  const auto missed = std::get<membership::gap>(t.out.events.back());
+  CHECK((missed.origin == t.visitor.id && missed.first == 1 && missed.count == 5));
 }
 
 TEST_CASE("a member that was cut off gets the first events of a visitor, or a gap", "[membership][events]") {

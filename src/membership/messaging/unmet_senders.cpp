@@ -50,15 +50,19 @@ void send_list(const member_row& to, const ended_processes& ended, const user_ev
 }  // namespace
 
 void unmet_senders::on_process(member_row& row) const noexcept {
-  // A tombstone may be of a process that ended before this node came.
-  row.is_owed = established_at_ && (row.present() || row.since >= *established_at_);
+  if (!established_at_) {
+    row.owed = owed_events::later;
+  } else {
+    row.owed = row.present() || row.since >= *established_at_ ? owed_events::all : owed_events::all_if_running;
+  }
 }
 
-std::optional<gap> unmet_senders::on_introduced(const member_row& row, const ended_processes& ended,
-                                                user_events& events) {
+std::optional<gap> unmet_senders::on_introduced(member_row& row, const ended_processes& ended, user_events& events) {
+  // The date of its tombstone proves nothing: this node's clock lacks the times for which its machine was frozen.
+  if (row.owed == owed_events::all_if_running) row.owed = owed_events::all;
   // A list may have named a process that only seemed to have failed.
   const std::uint64_t reported = ended.last_of({.origin = row.name(), .boot = row.standing.boot});
-  if ((!row.is_owed && reported == 0) || mutant(mutation::hides_first_events)) return std::nullopt;
+  if ((row.owed != owed_events::all && reported == 0) || mutant(mutation::hides_first_events)) return std::nullopt;
   return events.fix_start(row, reported);
 }
 
@@ -105,7 +109,7 @@ void unmet_senders::on_list(const ended_senders& m, ended_processes& ended, cons
     if (!established_at_ || ended_at < *established_at_ || each.age > listed_age_max(step.settings)) continue;
     // Others may date an end late. But this node's first view shows which processes were there before.
     const member_row* row = step.members.find(each.origin);
-    if (row != nullptr && !row->is_owed && has_surely_ended(each, *row)) continue;
+    if (row != nullptr && row->owed != owed_events::all && has_surely_ended(each, *row)) continue;
     if (is_introduced(shorten(each.origin), each.boot, step)) continue;
     const event_entry position{.origin = shorten(each.origin), .boot = each.boot, .base = each.last};
     // Some of its events may have arrived before it was rejected.

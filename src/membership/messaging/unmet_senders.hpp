@@ -22,7 +22,7 @@ public:
   /// Handles a process that was unknown until now.
   void on_process(member_row& row) const noexcept;
   /// Handles its first `joined`. Returns a gap for the events before its start position.
-  [[nodiscard]] static std::optional<gap> on_introduced(const member_row& row, const ended_processes& ended,
+  [[nodiscard]] static std::optional<gap> on_introduced(member_row& row, const ended_processes& ended,
                                                         user_events& events);
 
   // --- processes that have ended ---

@@ -230,7 +230,7 @@ void member_table::hash(detail::state_hash& into, time_point now) const {
     into.add(row.reached_at).add(row.unverified).add(row.pings_left);
     if (row.unverified) into.add(row.unverified_since, now);
     if (now < row.screened_until) into.add(row.screened_until, now).add(row.last_absence);
-    into.add(row.is_owed);
+    into.add(row.owed);
     into.add(row.twin).add(row.twin_told_at.has_value());
     if (!row.present()) into.add(row.since, now);  // the time is not used for present members
   }

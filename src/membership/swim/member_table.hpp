@@ -37,6 +37,13 @@ inline constexpr std::uint64_t incarnation_max = std::uint64_t{1} << 32U;
 /// years. So a host whose clock starts at 1970 and hosts with correct clocks accept each other.
 inline constexpr std::uint64_t boot_jump_max = std::uint64_t{1} << 52U;
 
+/// For which events of a process this node accounts: see `unmet_senders`.
+enum class owed_events : std::uint8_t {
+  later,           ///< those after its start position, since it was there before this node
+  all_if_running,  ///< it is said to have ended before this node came
+  all,
+};
+
 struct member_row {
   node_id key;
   membership::standing standing;
@@ -64,7 +71,7 @@ struct member_row {
   std::uint8_t pings_left = 0;       ///< to verify it
   duration last_absence = {};        ///< length of its last long absence
   time_point screened_until = {};    ///< until then, its list may be from before that absence
-  bool is_owed = false;              ///< this node accounts for all events of this process: see `unmet_senders`
+  owed_events owed = owed_events::later;
 
   [[nodiscard]] bool present() const noexcept {
     return standing.state == member_state::alive || standing.state == member_state::suspect;

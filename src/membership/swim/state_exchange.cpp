@@ -171,7 +171,7 @@ void state_exchange::learn_base(const push_pull_entry& entry, std::uint64_t base
   const bool firm = entry.firm || mutant(mutation::believes_any_beginning);
   const bool lower = row->introduced && (firm || step.settings.events_replayed > 0);
   const bool moves = !row->due || mutant(mutation::moves_the_beginning) || (lower && base < events.base_of(c.about));
-  if (!row->is_owed && (!row->introduced || (introduces && moves))) {
+  if (row->owed != owed_events::all && (!row->introduced || (introduces && moves))) {
     events.adopt_base(c.about, c.boot, base, lower, step.now);
     row->due |= firm;
   }
