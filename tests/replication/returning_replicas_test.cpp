@@ -2,6 +2,7 @@
 // node id: the first has its node's number, the second the number that `add_rival_of` returns.
 #include <algorithm>
 #include <chrono>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -350,4 +351,31 @@ TEST_CASE("a request to add a node does not undo a removal that its sender has n
 
   CHECK_FALSE(chain.change(1, {view_change::kind::add, spare, chain.newest().epoch}, 5s));
   CHECK(chain.becomes({0, 1, 2}));
+}
+
+TEST_CASE("a former replica joins although it changes its address as a learner", "[replication][views]") {
+  simulated_healing_chain chain{{.length = 3, .sync_takes_max = 1ms}};
+  chain.put("k", "1");
+  cut_off(chain, 2);
+  REQUIRE(chain.becomes({0, 1}));
+  chain.put("k", "2");
+  heal(chain);
+  REQUIRE(chain.world.run_until(
+      [&] {
+        const auto learners = chain.replica(1).core().status().learners;
+        return !learners.empty() && learners.front().connected;
+      },
+      20s));
+
+  const endpoint elsewhere = endpoint::v4(10, 0, 2, 2, 7000);
+  const sim::host unused = chain.world.add(
+      elsewhere, std::make_unique<sim::client_program>(
+                     replication::client_config{.replicas = {elsewhere}}, 1, [](auto...) {}, [](auto...) {}));
+  chain.world.power_off(unused);
+  chain.world.swap_addresses(chain.host(2), unused, 15min);
+  chain.world.call(chain.host(2), [elsewhere](sim::program& running, time_point now, network_effects& out) {
+    static_cast<sim::replica_program&>(running).run([&](auto& core, const auto&) { core.move(elsewhere); }, now, out);
+  });
+  REQUIRE(chain.becomes({0, 1, 2}));
+  CHECK(chain.read("k", 2) == "2");
 }

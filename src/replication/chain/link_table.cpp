@@ -94,8 +94,13 @@ void link_table::accept(std::uint64_t stream, const hello& peer, std::uint64_t c
   const auto waited = std::ranges::find(ungreeted_, stream, &ungreeted_link::number);
   const endpoint source = waited == ungreeted_.end() ? endpoint{} : waited->source;
   std::erase_if(ungreeted_, [stream](const ungreeted_link& l) { return l.number == stream; });
-  accepted_.insert(
-      {.key = stream, .role = peer.role, .from = peer.from, .version = peer.speaks, .told = commit, .source = source});
+  accepted_.insert({.key = stream,
+                    .role = peer.role,
+                    .from = peer.from,
+                    .heard_at = step.now,
+                    .version = peer.speaks,
+                    .told = commit,
+                    .source = source});
 }
 
 std::optional<accepted_link> link_table::remove(std::uint64_t stream, time_point now) {

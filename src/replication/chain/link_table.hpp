@@ -89,6 +89,7 @@ public:
   [[nodiscard]] accepted_link* heard(std::uint64_t stream, time_point now) noexcept {
     accepted_link* const peer = accepted_.find(stream);
     if (peer == nullptr) return nullptr;
+    peer->heard_at = now;
     peer->heard = true;
     if (stream == predecessor_) predecessor_heard_ = now;
     return peer;

@@ -106,6 +106,7 @@ struct accepted_link {
   std::uint64_t key = 0;  // the stream's number
   link_role role = link_role::client;
   replica_id from;
+  time_point heard_at{};
   bool heard = true;          // for clients: something arrived since the last check for silent ones
   bool asked = false;         // for clients: pinged in the last check
   std::uint8_t version = 1;   // that both ends speak

@@ -38,6 +38,16 @@ bool is_done(const placement& place, const view_change& what) noexcept {
   return true;
 }
 
+/// Whether the node of a silent learner asks to join under another name. It may have changed its address, which ends no
+/// stream. Silence alone must not end a copy, and neither must the request, which may come from an earlier process.
+bool is_superseded(const learner_feed& feed, const join_requests& joins, const link_table& links,
+                   const replica_step& step) noexcept {
+  const candidate* const asks = joins.find(feed.id.node);
+  const accepted_link* const link = links.find(feed.stream);
+  return asks != nullptr && asks->who.id != feed.id && link != nullptr &&
+         link->heard_at + step.config.silence_max <= step.now;
+}
+
 /// Returns why the change is impossible, if that is known already.
 std::optional<errc> objection_to_change(const view_change& what, std::optional<errc> against_restart,
                                         const placement& place) {
@@ -174,7 +184,8 @@ std::optional<view> reconfiguration::repair_step(std::vector<replica_id> failed,
     const bool is_surplus = is_trimming && !seen.needs_replacement && !is_wanted;
     const bool is_in_the_way = (learner_feeds::seems_unreachable(feed, links, step) || feed.stays_slow) &&
                                is_wanted_by_others(feed, joins, step);
-    const bool is_away = feed.stream == 0 && feed.since + step.config.failed_after <= step.now;
+    const bool is_away = (feed.stream == 0 && feed.since + step.config.failed_after <= step.now) ||
+                         is_superseded(feed, joins, links, step);
     if (feed.lags || is_in_the_way || is_away || is_surplus || settings.cannot_store(feed.id.node, step.place))
       seen.failed.push_back(feed.id);
   }
