@@ -87,7 +87,10 @@ private:
     }
     world_.set_clock_drift(swarm_.clock_drift);
     world_.checkers().expect_no_suspicions(swarm_.faultless());
-    world_.checkers().expect_no_baseless_suspicions(swarm_.lossless_network());
+    // A suspension that is too short to notice can lose an ack. Only a helper or a stream makes up for that.
+    const bool may_lack_detour = swarm_.settings.indirect_probes == 0 && swarm_.has(fault_family::descriptors);
+    world_.checkers().expect_no_baseless_suspicions(swarm_.lossless_network() &&
+                                                    !(swarm_.has(fault_family::clock) && may_lack_detour));
     world_.checkers().expect_no_false_positives(swarm_.mild_network());
     demands_.convergence("after the start", 0s);
   }

@@ -4,6 +4,8 @@
 #include <chrono>
 #include <variant>
 
+#include "membership/knobs.hpp"
+
 namespace artillery::sim::operations {
 
 using namespace std::chrono_literals;
@@ -87,10 +89,17 @@ void peer_traffic::send_messages() {
   }
 }
 
+/// "Each takes only as much as it leaves free": beside a bulk transfer, a topic can count on one message, or on a
+/// sixteenth of `messages_max`. A knob can make that fewer than a slow path holds.
 void peer_traffic::send_message(host_record& from, host_record& to) {
+  std::size_t& open = record_of(from).open_messages[to.at.index];
+  const std::size_t share = membership::knobs::messages_max.value(membership::config{}.messages_max) / 16;
+  const bool is_above_share = ++open > std::max<std::size_t>(share, 1);
   call_membership(
       from,
-      [this, &from, &to, sent_at = site_.now()](const detail::node_reply& reply) {
+      [this, &from, &to, &open, is_above_share, sent_at = site_.now()](const detail::node_reply& reply) {
+        --open;
+        if (reply.error == errc::would_overflow && is_above_share) return;
         if (reply.error) on_failed_message(from, to, sent_at, reply.error);
       },
       [id = to.at.directory.id, payload = payload_of(from, ++record_of(from).messages)](

@@ -42,6 +42,7 @@ private:
     time_point joined_at = time_point::max();  ///< when it first reported another member
     std::uint64_t messages = 0;
     std::uint64_t events = 0;
+    std::map<std::size_t, std::size_t> open_messages{};  ///< for each receiving host
   };
   struct received {
     std::uint64_t last_message = 0;
