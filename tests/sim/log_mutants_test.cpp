@@ -120,6 +120,8 @@ std::string fault_of(duration length) {
   scene.write(0, 20);
   scene.world.run_for(length);
   const bool has_asked = scene.status(2).snapshot_bytes_received != 0;
+  // Each retry interrupts the transfer, so this needs pauses between them.
+  if (length > 30s) CHECK(scene.status(2).snapshot_bytes_received > 4096);
   scene.at(2).ailments = {};
   scene.world.run_for(10s);
   if (scene.status(2).state != machine_state::complete) return "it waits for the snapshot";

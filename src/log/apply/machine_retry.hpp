@@ -16,7 +16,7 @@ public:
   /// Ends the attempt, if there is one. `entry`: the last one that the failed call was for, or 0.
   void note_failure(std::uint64_t entry, time_point now) noexcept {
     const bool repeats = began_at_ || now < failed_at_ + long_time;
-    pause_ = repeats ? std::min(2 * pause_, pause_max) : pause_min;
+    pause_ = std::clamp(repeats ? 2 * pause_ : pause_min, pause_min, pause_max);
     // An attempt may replay many entries. It should not keep the node busy all the time.
     due_at_ = now + std::clamp(now - began_at_.value_or(now), pause_, long_time);
     failed_at_ = now;
