@@ -18,8 +18,8 @@ set(browsed "docs: the site works from files in a browser")
 add_test(NAME "${browsed}"
   COMMAND /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/site_test.py" "${CMAKE_CURRENT_BINARY_DIR}/site")
 set_tests_properties("${site}" "${planted}" "${browsed}" PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120)
-set_tests_properties("${site}" PROPERTIES FIXTURES_SETUP site)
-set_tests_properties("${browsed}" PROPERTIES FIXTURES_REQUIRED site)
+set_tests_properties("${site}" PROPERTIES FIXTURES_SETUP site TIMEOUT 600 ${artillery_computing_tests})
+set_tests_properties("${browsed}" PROPERTIES FIXTURES_REQUIRED site TIMEOUT 300)
 
 # The guides use keys, and two examples.
 if(NOT TARGET artillery OR NOT TARGET artillery_tls OR NOT ARTILLERY_EXAMPLES)
