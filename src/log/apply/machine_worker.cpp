@@ -436,7 +436,8 @@ void machine_worker::write_snapshot(const position& at, const std::function<void
   } catch (...) {
     trace.end_failed_call();
     if (file.has_folder()) out.resume_applying();
-    file.discard([&] { snapshot_access{is_stopped_, report_progress}.attempt([] {}); });
+    snapshot_access removal{is_stopped_, report_progress};  // `access` would repeat its error
+    file.discard([&] { removal.attempt([] {}); });
     throw;
   }
 }
