@@ -112,20 +112,24 @@ class Cell:
             for _ in range(mib * MIB // BLOCK):
                 self.wait_until("a block is written", lambda: self.ledger.write(client, self.ledger.new_key(BLOCK)))
 
-    def write_until_refused(self, node, mib_max, writes_per_key=1):
-        """Returns the keys that were written before the writes failed for three seconds, and whether they did."""
-        keys, failed_at = [], None
+    def write_until_refused(self, node, cause, mib_max, writes_per_key=1):
+        """Writes until each error for three seconds has named `cause`. Returns the keys, and whether that happened."""
+        keys, refused_at, other_errors = [], None, 0
         with node.client() as client:
             while len(keys) * writes_per_key * BLOCK < mib_max * MIB:
                 self.check_answers()
                 key = self.ledger.new_key(BLOCK)
                 if all(self.ledger.write(client, key) for _ in range(writes_per_key)):
                     keys.append(key)
-                    failed_at = None
+                    refused_at, other_errors = None, 0
+                    continue
+                if cause not in self.ledger.last_error:  # a failover on a busy host costs a write
+                    refused_at, other_errors = None, other_errors + 1
+                    check(other_errors < 3, f"the writes fail, and the error does not name the {cause}")
                     continue
                 # One write can wait for a compaction that long, and then be the only one that is refused.
-                failed_at = failed_at or time.monotonic()
-                if time.monotonic() > failed_at + 3:
+                refused_at = refused_at or time.monotonic()
+                if time.monotonic() > refused_at + 3:
                     return keys, True
                 time.sleep(0.05)  # a client that backs off
         return keys, False

@@ -4,8 +4,9 @@ import re
 
 from harness import Failure, check, wait_until
 
-# A command is in backticks, or ends its sentence. One with a placeholder, such as NODE, does not match.
-COMMAND = re.compile(r"artillery (recover|(?:chain|drain|resize)(?: [a-z0-9-]+)+)(?=[`.;,]|$)")
+# A command is in backticks, or ends its sentence. One with a placeholder, such as NODE, does not match. The name of the
+# node at which to run it may follow.
+COMMAND = re.compile(r"artillery (recover|(?:chain|drain|resize)(?: [a-z0-9-]+)+)(?=[`.;,]|$)(?:` at (\w+))?")
 NEEDS_CONSENT = 8  # the exit code of a command that would succeed with --yes
 
 
@@ -52,22 +53,24 @@ class Operator:
         wait_until("the cluster is healthy", is_healthy, 120, interval=0.3, ignoring=(Failure,))
 
     def advised_commands(self, node):
+        """Returns each command with the node at which it should run."""
+        by_name = {each.name: each for each in self._cluster.running()}
         printed = " ".join(node.run("status", codes=None).stdout.replace("\n ", " ").replace("\n", ". ").split())
-        return list(dict.fromkeys(COMMAND.findall(printed)))
+        return list(dict.fromkeys((command, by_name.get(name, node)) for command, name in COMMAND.findall(printed)))
 
     def follow_advice(self, nodes=None, consents=True):
         """Runs the commands that each node prints. One that fails must not be advised any longer."""
         for node in nodes or self._cluster.running():
-            for command in self.advised_commands(node):
-                done = node.run(*command.split(), codes=None)
+            for command, place in self.advised_commands(node):
+                done = place.run(*command.split(), codes=None)
                 if done.returncode == NEEDS_CONSENT and consents:
-                    done = node.run(*command.split(), "--yes", codes=None)
-                print(f"{node.name}$ artillery {command}: {done.returncode}\n{done.stdout}{done.stderr}")
+                    done = place.run(*command.split(), "--yes", codes=None)
+                print(f"{place.name}$ artillery {command}: {done.returncode}\n{done.stdout}{done.stderr}")
                 if done.returncode == 0:
                     self._notes.append(re.sub(r" [0-9a-f]{8,}", "", command))
-                elif done.returncode != NEEDS_CONSENT and self._is_bad_advice(node, command, done.stderr):
+                elif done.returncode != NEEDS_CONSENT and self._is_bad_advice(node, (command, place), done.stderr):
                     self.bad_advice.append(f"{node.name} advises `artillery {command}`, which fails: {done.stderr}")
 
-    def _is_bad_advice(self, node, command, error):
+    def _is_bad_advice(self, node, advice, error):
         """The status advises `recover` at the node with the most complete copy, and says that the others refuse."""
-        return self._reads_findings and "more complete copy" not in error and command in self.advised_commands(node)
+        return self._reads_findings and "more complete copy" not in error and advice in self.advised_commands(node)

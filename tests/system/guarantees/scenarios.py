@@ -103,7 +103,7 @@ def memory_runs_out(cell):
     head, _, tail = cell.start(lambda node: node.limit_memory(400))
     machine = cell.configuration.state_machine
     # The application must limit a state in memory, so this one stays small. The log must not grow with its entries.
-    keys, is_refused = cell.write_until_refused(head, mib_max=450, writes_per_key=50 if machine == "memory" else 1)
+    keys, is_refused = cell.write_until_refused(head, "memory", 450, writes_per_key=50 if machine == "memory" else 1)
     check(is_refused != bool(machine or cell.configuration.rocksdb), f"{len(keys)} keys were accepted")
     if is_refused:
         cell.operator.sees("memory_full", at=tail)
@@ -192,9 +192,8 @@ def disk_lost(cell):
 
 def fill_all_disks(cell, **how):
     head, _, tail = cell.start(disk_mib=SMALL_DISK_MIB, **how)
-    keys, is_refused = cell.write_until_refused(head, mib_max=2 * SMALL_DISK_MIB)
+    keys, is_refused = cell.write_until_refused(head, "disk", mib_max=2 * SMALL_DISK_MIB)
     check(is_refused, "the disks have taken more than their size")
-    check("disk" in cell.ledger.last_error, "the refusal does not name the disk")
     cell.operator.sees("disk_blocked", at=tail)
     cell.read(tail, keys[-10:])
     return keys
@@ -211,7 +210,8 @@ def all_full_then_deleted(cell):
         keys = fill_all_disks(cell)
         first = cell.cluster.nodes[0]
         cell.wait_until("the status shows it", lambda: re.match("writes +limited", first.run("status").stdout))
-        first.run("backup", cell.processes.folder / "backup")
+        head = cell.chains(first)[0][0]  # on a busy host, `first` may have fallen behind and lost its place
+        head.run("backup", cell.processes.folder / "backup")
         kill(*cell.cluster)
         cell.cluster.start()
         cell.read(first, keys[-10:])
