@@ -32,7 +32,7 @@ artillery_library(replication
     views/disk_feed.cpp
     views/learner_feeds.cpp views/lease.cpp views/next_view.cpp views/opening.cpp views/reading_replica.cpp
     views/reconfiguration.cpp views/repair.cpp views/restart_election.cpp views/static_authority.cpp views/tail_role.cpp
-    views/rate_floor.cpp chain/memory_policy.cpp
+    views/rate_floor.cpp chain/copy_pause.cpp chain/memory_policy.cpp
     views/broken_links.cpp views/failure_detector.cpp views/probation.cpp views/probe_rounds.cpp views/write_throttle.cpp
     wire/client_message.cpp wire/message.cpp wire/peer_settings.cpp wire/put_series.cpp wire/record_limits.cpp
     client/io/client.cpp client/io/client_driver.cpp client/io/composed.cpp client/io/download.cpp

@@ -633,7 +633,7 @@ void core::expire(const step_context& given) {
 }
 
 bool core::may_join() const noexcept {
-  return memory_.may_join() && space_.may_join(persistence_, place_, config_) &&
+  return copy_pause_.is_over() && space_.may_join(persistence_, place_, config_) &&
          failure_detector::may_join(ledger_, persistence_, attached_, place_, config_);
 }
 
@@ -651,6 +651,7 @@ void core::poll_space(const replica_step& step) {
     space_.poll(persistence_, step);
     persistence_.expect_data(space_.expected_data(persistence_, step));
   }
+  copy_pause_.poll(step);
   const bool is_news = settings_.note_space(memory_.poll(space_policy::report(persistence_, place_), step));
   if (is_news || persistence_.is_copying() || persistence_.space().next_deadline()) upkeep_.note_change();
 }
@@ -695,7 +696,7 @@ std::optional<time_point> core::next_deadline() const {
 /// Returns the earliest of the deadlines that plain reads and writes do not move.
 std::optional<time_point> core::upkeep_deadline() const {
   const auto next = detail::earlier_of(feeds_.next_deadline(), space_.next_deadline(), calls_.next_deadline(),
-                                       callers_.next_deadline(), memory_.next_deadline());
+                                       callers_.next_deadline(), memory_.next_deadline(), copy_pause_.next_deadline());
   if (!place_.is_managed()) return next;
   return detail::earlier_of(
       next, detector_.next_deadline(), tail_.next_deadline(persistence_.may_open(ledger_, place_), authority_, place_),
@@ -1089,10 +1090,19 @@ void core::reach_learners(const replica_step& step) {
   }
 }
 
+/// Returns why a learner must discard its incomplete copy, instead of taking this part.
+std::optional<copy_shortage> core::shortage_for(const bytes& part, const replica_step& step) {
+  if (ledger_.is_whole()) return std::nullopt;
+  if (memory_policy::abandons_copy(step)) return copy_shortage::memory;
+  if (space_.abandons_copy(part.size(), persistence_)) return copy_shortage::disk;
+  return std::nullopt;
+}
+
 void core::handle_checkpoint(const connection& from, const bytes& frame, const replica_step& step) {
   auto part = decode_checkpoint(frame, value_size_in_log_max(config_), step.direct != nullptr);
   if (!part || !place_.is_learner() || from.number != links_.to_tail().number()) return malformed(from, step);
-  if (!ledger_.is_whole() && (memory_.abandons_copy(step) || space_.abandons_copy(frame.size(), persistence_))) {
+  if (const std::optional<copy_shortage> shortage = shortage_for(frame, step)) {
+    copy_pause_.begin(*shortage, step);
     catch_up_.give_up_copy(ledger_, persistence_, step);
     return drop(from, step);
   }
@@ -1600,7 +1610,7 @@ replica_status core::status() const {
   now.stored = persistence_.disk().on_disk() ? persistence_.disk().synced() : now.last;
   watches_.describe(now);
   feeds_.describe(now, ledger_);
-  memory_.describe(now, config_);
+  copy_pause_.describe(now, config_);
   for (const candidate& each : joins_.candidates()) now.candidates.push_back(each.who);
   if (!ledger_.is_whole()) catch_up_.describe(now);
   return now;
@@ -1625,6 +1635,7 @@ std::uint64_t core::hash(time_point now, detail::state_hash into) const {
   if (!scope.views) return into.value();
   persistence_.hash(into, now, scope);
   space_.hash(into, now);
+  copy_pause_.hash(into, now);
   detector_.hash(into, now);
   replies_.hash(into);
   held_.hash(into, now);

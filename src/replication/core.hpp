@@ -13,6 +13,7 @@
 #include "base/random.hpp"
 #include "base/state_hash.hpp"
 #include "replication/chain/branch_history.hpp"
+#include "replication/chain/copy_pause.hpp"
 #include "replication/chain/held_writes.hpp"
 #include "replication/chain/ledger.hpp"
 #include "replication/chain/link_table.hpp"
@@ -353,6 +354,7 @@ private:
                        const replica_step& step);
   void expel(learner_feed& feed, copy_failure cause, const replica_step& step);
   void reach_learners(const replica_step& step);
+  [[nodiscard]] std::optional<copy_shortage> shortage_for(const bytes& part, const replica_step& step);
   void handle_checkpoint(const connection& from, const bytes& frame, const replica_step& step);
   void act_on(checkpoint_verdict verdict, const connection& from, const replica_step& step);
 
@@ -394,6 +396,7 @@ private:
   persistence persistence_;
   space_policy space_;
   memory_policy memory_;
+  copy_pause copy_pause_;
   link_table links_;
   settings_exchange settings_;
   pipeline pipeline_;

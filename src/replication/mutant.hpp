@@ -78,6 +78,7 @@ enum class mutation : std::uint8_t {
   checkpoint_without_sessions,  ///< R10: a checkpoint contains no sessions
   checkpoint_counts_early,      ///< R9: a learner counts as synchronised before its checkpoint is complete
   copies_ignore_room,           ///< neither the planner nor the target keeps a new copy out of the room of other chains
+  copies_again_at_once,         ///< a learner that has discarded a copy for lack of room asks for the next at once
   view_change_ends_copy,        ///< R9: a checkpoint starts over in each view, even with the same tail
   part_revives_erased,          ///< R9: a part of a checkpoint brings back an object that a record has erased
   part_overwrites_record,       ///< R9: a part of a checkpoint replaces the newer version that a record has brought
@@ -210,6 +211,7 @@ inline constexpr auto mutation_names = detail::enumerator_names<mutation, mutati
     case mutation::upkeep_misses_usage:
     case mutation::uses_full_lease:
     case mutation::copies_ignore_room:
+    case mutation::copies_again_at_once:
     case mutation::view_change_ends_copy:
     case mutation::expiring_lock_is_granted:
     case mutation::own_lock_counts_as_busy:

@@ -109,7 +109,7 @@ declare -A fresh_seeds=([membership]=500 [chain]=500 [discovery]=500 [relays]=25
 declare -A compared_seeds=([membership]=100 [chain]=100 [discovery]=100 [relays]=40 [register]=40 [views]=40 [objects]=10
   [nodes]=20 [chains]=3 [maps]=40)
 # Each mutant is found within this many seeds. The seeds that are noted for them are tried first.
-mutant_seeds_max=7000
+mutant_seeds_max=12000
 
 simulator=tests/sim/command/artillery_simulator
 simulator_with_knobs=tests/sim/command/artillery_mutants

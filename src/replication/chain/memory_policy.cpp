@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
-#include <string>
 #include <string_view>
 
 #include "replication/model/reserved.hpp"
@@ -27,8 +26,6 @@ space_report memory_policy::poll(space_report of_disk, const replica_step& step)
   } else if (!polls_at_ || *polls_at_ <= step.now) {
     polls_at_ = step.now + interval;
   }
-  if (step.place.is_replica()) pause_ = {};
-  if (joins_at_ && (*joins_at_ <= step.now || step.place.is_replica())) joins_at_.reset();
   return of_disk;
 }
 
@@ -36,18 +33,7 @@ bool memory_policy::abandons_copy(const replica_step& step) noexcept {
   const memory_budget* const budget = step.config.memory.get();
   if (budget == nullptr || step.direct == nullptr || !budget->is_full()) return false;
   const std::size_t most = budget->limits().objects_bytes_max;
-  if (budget->used() <= most + copy_allowance(most)) return false;
-  pause_ = std::clamp<duration>(2 * pause_, std::chrono::seconds{5}, std::chrono::seconds{150});
-  // The chains retry at different times, since one copy may fit where several do not.
-  joins_at_ = step.now + pause_ + pause_ * static_cast<int>(step.config.chain % 17) / 17;
-  return true;
-}
-
-void memory_policy::describe(replica_status& into, const replica_config& config) const {
-  if (may_join()) return;
-  into.memory_remark = "a copy of the chain does not fit within this node's memory limit (" +
-                       config.memory->limits().source +
-                       "). The node stays out of the chain, and retries within 5 minutes";
+  return budget->used() > most + copy_allowance(most);
 }
 
 bool memory_policy::grows(const record& next, const store& objects) {

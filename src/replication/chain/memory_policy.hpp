@@ -2,7 +2,6 @@
 
 #include <optional>
 
-#include "base/deadline.hpp"
 #include "replication/replica_step.hpp"
 
 namespace artillery::replication {
@@ -20,19 +19,13 @@ public:
   /// Whether the record adds more bytes to the store than it frees. Throws `store_failure`.
   [[nodiscard]] static bool grows(const record& next, const store& objects);
 
-  /// Returns whether a learner must discard its incomplete copy. If so, `may_join` is false for a while.
-  [[nodiscard]] bool abandons_copy(const replica_step& step) noexcept;
-  [[nodiscard]] bool may_join() const noexcept { return !joins_at_; }
-  void describe(replica_status& into, const replica_config& config) const;
+  /// Whether a learner must discard its incomplete copy.
+  [[nodiscard]] static bool abandons_copy(const replica_step& step) noexcept;
 
-  [[nodiscard]] std::optional<time_point> next_deadline() const noexcept {
-    return detail::earlier_of(polls_at_, joins_at_);
-  }
+  [[nodiscard]] std::optional<time_point> next_deadline() const noexcept { return polls_at_; }
 
 private:
   std::optional<time_point> polls_at_;  // another chain may free memory while this one is idle
-  std::optional<time_point> joins_at_;
-  duration pause_{};  // after the last abandoned copy
 };
 
 }  // namespace artillery::replication

@@ -72,7 +72,7 @@ room operations_with_mutants() {
       std::set{shards::leaves_last_copy, shards::forgives_crash_loop, shards::restarts_shard_uncompared});
   add(artillery::replication::mutation_names,
       std::set{chain::no_lease_check, chain::unknown_said_as_failed, chain::view_change_ends_copy,
-               chain::copies_ignore_room, chain::sends_late_calls});
+               chain::copies_ignore_room, chain::copies_again_at_once, chain::sends_late_calls});
   add(artillery::membership::mutation_names,
       std::set{members::no_deduplication, members::no_message_deduplication, members::notices_suffice,
                members::one_lane, members::refuses_new_queries, members::hides_first_events});

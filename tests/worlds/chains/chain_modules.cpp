@@ -61,6 +61,8 @@ void chain_modules::on_event(const replication::event& what) {
   for (const replication::member& each : view.replicas) line += " " + to_string(each.at);
   world_.note(line, machine_.index);
   if (what.what == replication::event::kind::serving) cluster_.checks_of_chains()[chain_].on_view(machine_);
+  if (what.what == replication::event::kind::copy_abandoned && cluster_.on_abandoned_copy)
+    cluster_.on_abandoned_copy(what.other.node);
   if (what.what == replication::event::kind::replaced) {
     failure_ = make_error_code(errc::node_id_in_use).message();
     stop_replica();

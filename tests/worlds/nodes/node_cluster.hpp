@@ -31,6 +31,8 @@ public:
   std::function<std::unique_ptr<data_chains>(machine&)> make_chains;
   /// If set, it gets the events of membership at each node, as an application does.
   std::function<void(machine&, const membership::event&)> on_member;
+  /// If set, it is called when the tail of a shard gives up a copy for this learner.
+  std::function<void(const node_id&)> on_abandoned_copy;
   [[nodiscard]] log_checks& checks_of_log() noexcept { return checks_of_log_; }
   /// Writes a step into the trace, and counts it.
   void note(const std::string& step, const machine& at);

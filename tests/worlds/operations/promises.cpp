@@ -4,6 +4,7 @@ namespace artillery::sim::operations {
 
 namespace {
 
+constexpr std::string_view disk_page = "docs/operating/disk-and-memory.md";
 constexpr std::string_view guarantees_page = "docs/concepts/guarantees.md";
 constexpr std::string_view life_cycle_page = "docs/operating/life-cycle.md";
 constexpr std::string_view membership_page = "docs/embedding/membership.md";
@@ -40,6 +41,7 @@ quotation source_of(promise which) noexcept {
               "When a host fails, writes pause for a [failover](tuning.md#failover), and then continue without it."};
     case promise::room:
       return {life_cycle_page, "how to replace, add, remove and stop nodes while the cluster serves requests"};
+    case promise::retry: return {disk_page, "A new replica gives up a copy that does not fit, and retries later."};
     case promise::overload:
       return {guarantees_page, "| `would_overflow` | No. | Send fewer requests, and retry after a pause. |"};
     case promise::messages:

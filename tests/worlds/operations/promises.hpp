@@ -25,6 +25,7 @@ enum class promise : std::uint8_t {
   copies,           ///< each chain returns to its size
   failover,         ///< beside one host that stays faulty, the others serve
   room,             ///< new copies stop no writes
+  retry,            ///< a copy that does not fit is not repeated at once
   overload,         ///< writes keep succeeding under more load than the chain can take
   messages,         ///< two connected members exchange messages, in order and at most once
   queries,          ///< they answer each other

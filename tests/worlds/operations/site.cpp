@@ -62,6 +62,7 @@ void site::add_shards() {
   table_checks_.emplace(world, cluster);
   table_.emplace(world, *table_checks_, random_for("table"));
   shards_.emplace(chains_site{world, cluster, *table_checks_, *table_, config});
+  cluster.on_abandoned_copy = [this](const node_id& learner) { note_abandoned_copy(learner); };
   cluster.make_chains = [this, random = random_for("shards")](machine& at) mutable {
     return std::make_unique<chains_process>(shards_.value(), at, detail::random{random.next()});
   };
@@ -223,6 +224,15 @@ void site::check_copy(host_record& which) {
   which.copy->has_grown = before->has_grown || before->objects < here.objects_received;
   if (before->has_grown && before->objects > here.objects_received)
     verdicts.breach(promise::progress, "the copy at " + which.name() + " starts over, although the tail has stayed");
+}
+
+/// A fault or a new tail ends one copy of each shard.
+void site::note_abandoned_copy(const node_id& learner) {
+  std::deque<time_point>& recent = abandoned_copies_[learner];
+  recent.push_back(now());
+  while (recent.front() < now() - 1s) recent.pop_front();
+  if (recent.size() > std::size_t{5} * plan.shards)
+    verdicts.fatal_breach(promise::retry, "the copies for " + to_string(learner) + " start over without a pause");
 }
 
 void site::expect_quick_exit(const host_record& which) {

@@ -149,6 +149,7 @@ private:
   void add_shards();
   void on_exit(host_record& which);
   [[nodiscard]] std::optional<promise> promise_of_leave(const host_record& which);
+  void note_abandoned_copy(const node_id& learner);
   void check_copies_left(const host_record& retired);
   [[nodiscard]] std::ptrdiff_t copies_of(chain_choice chain);
   [[nodiscard]] bool may_start(const host_record& which);
@@ -159,6 +160,7 @@ private:
   std::optional<simulated_table> table_;
   std::optional<chains_site> shards_;
   std::map<node_id, destruction> destroyed_;
+  std::map<node_id, std::deque<time_point>> abandoned_copies_;  // of the last second, by learner
   time_point faults_until_{};
 };
 
