@@ -39,8 +39,11 @@ if(PROJECT_IS_TOP_LEVEL)
   endif()
 endif()
 
-# g++ takes 7 % less time if it collects its garbage later, and a quarter more memory.
 if(ARTILLERY_SHORT_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # At -Og, these three passes take 5 % of the compile time, and barely change the code.
+  add_compile_options(-fno-guess-branch-probability -fno-forward-propagate -fno-cprop-registers)
+
+  # g++ takes 7 % less time if it collects its garbage later, and a quarter more memory.
   cmake_host_system_information(RESULT machine QUERY TOTAL_PHYSICAL_MEMORY NUMBER_OF_LOGICAL_CORES)
   list(JOIN machine " / " mebibytes_for_each_job)
   math(EXPR mebibytes_for_each_job "${mebibytes_for_each_job}")

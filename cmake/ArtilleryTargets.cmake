@@ -240,7 +240,7 @@ function(artillery_precompile name)
   file(CONFIGURE OUTPUT ${name}.cpp CONTENT "")
   add_library(${name} OBJECT EXCLUDE_FROM_ALL "${CMAKE_CURRENT_BINARY_DIR}/${name}.cpp")
   target_include_directories(${name} PRIVATE "${PROJECT_SOURCE_DIR}/include" "${PROJECT_BINARY_DIR}/include")
-  target_link_libraries(${name} PRIVATE ${arg_LINKS} asio::asio artillery_warnings)
+  target_link_libraries(${name} PRIVATE ${arg_LINKS} artillery_warnings)
   target_precompile_headers(${name} PRIVATE ${arg_HEADERS})
   set_target_properties(${name} PROPERTIES CXX_EXTENSIONS OFF)
 endfunction()
@@ -250,6 +250,26 @@ function(artillery_reuse_precompiled program name)
     target_precompile_headers(${program} REUSE_FROM ${name})
     target_link_libraries(${program} PRIVATE asio::asio artillery_base)  # the headers need these
   endif()
+endfunction()
+
+# artillery_precompile_standard(<name> <target>...)
+#
+# Parsing the standard library takes about a second in each translation unit. With ARTILLERY_PRECOMPILE, parses it once
+# for targets that have the same compiler options. Skips a target that this build leaves out, unless it is the first.
+function(artillery_precompile_standard name first)
+  if(NOT ARTILLERY_PRECOMPILE OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR ARTILLERY_SANITIZE)
+    return()
+  endif()
+  artillery_precompile(${name}
+    HEADERS <algorithm> <chrono> <deque> <filesystem> <functional> <map> <memory> <mutex> <optional> <set> <span> <sstream>
+      <thread> <unordered_map> <variant> <vector>)
+  get_property(is_position_independent TARGET ${first} PROPERTY POSITION_INDEPENDENT_CODE)
+  set_target_properties(${name} PROPERTIES POSITION_INDEPENDENT_CODE "${is_position_independent}")
+  foreach(target IN ITEMS ${first} ${ARGN})
+    if(TARGET ${target})
+      target_precompile_headers(${target} REUSE_FROM ${name})
+    endif()
+  endforeach()
 endfunction()
 
 # Sets what all libraries and programs of this project have in common.

@@ -2,7 +2,7 @@
 if(ARTILLERY_LINKS_WITH_MOLD)
   add_link_options($<$<LINK_LANGUAGE:CXX>:-fuse-ld=mold>)  # the C compiler may be of another make
 endif()
-artillery_precompile(artillery_example_headers
+artillery_precompile(artillery_example_headers LINKS asio::asio
   HEADERS <artillery/node.hpp> <asio/co_spawn.hpp> <asio/detached.hpp> <asio/io_context.hpp> <asio/use_awaitable.hpp>
     <asio/use_future.hpp> <iostream>)
 

@@ -21,13 +21,6 @@ add_subdirectory(rocksdb_store)
 add_subdirectory(tls)
 add_subdirectory(c)
 
-# Parsing the standard library takes about a second in each translation unit. These modules have the same options.
-if(ARTILLERY_PRECOMPILE AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT ARTILLERY_SANITIZE)
-  artillery_precompile(artillery_library_headers
-    HEADERS <algorithm> <chrono> <deque> <filesystem> <functional> <map> <memory> <mutex> <optional> <set> <span> <sstream>
-      <thread> <unordered_map> <variant> <vector>)
-  set_target_properties(artillery_library_headers PROPERTIES POSITION_INDEPENDENT_CODE ON)
-  foreach(room IN ITEMS net discovery membership replication node chains sim_protocols sim_driver)
-    target_precompile_headers(artillery_${room} REUSE_FROM artillery_library_headers)
-  endforeach()
-endif()
+set(same_options net discovery membership replication node chains sim sim_protocols sim_driver etcd rocksdb_store tls)
+list(TRANSFORM same_options PREPEND artillery_)
+artillery_precompile_standard(artillery_library_headers ${same_options})

@@ -25,7 +25,7 @@ endif()
 # Saves a handler of exceptions in each assertion of Catch2 2. An exception still fails its test case.
 target_compile_definitions(artillery_catch INTERFACE CATCH_CONFIG_FAST_COMPILE)
 
-artillery_precompile(artillery_test_headers LINKS artillery_catch
+artillery_precompile(artillery_test_headers LINKS artillery_catch asio::asio
   HEADERS catch.hpp <artillery/detail/async.hpp> <asio/io_context.hpp> <asio/steady_timer.hpp> <algorithm> <deque>
     <filesystem> <fstream> <functional> <random> <set> <sstream> <thread> <variant>)
 

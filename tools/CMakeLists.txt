@@ -7,3 +7,6 @@ endif()
 
 add_subdirectory(artillery)
 add_subdirectory(demo)
+
+artillery_precompile_standard(artillery_tool_headers artillery artillery_command artillery_pages artillery_load
+  artillery_peer_protocols artillery_demo artillery_demo_parts artillery_results artillery_report results_tool)
