@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <string>
@@ -457,7 +458,11 @@ private:
     calm.stream_reset = 0;
     calm.stream_bytes_per_ms = 0;
     world_.set_faults(calm);
-    for (host h = 0; h < world_.hosts(); ++h) world_.resume(h);
+    for (host h = 0; h < world_.hosts(); ++h) {
+      world_.resume(h);
+      // A crash that still waits for its input would strike when the checks count on a chain that serves.
+      if (world_.is_up(h)) world_.crash_at_event(h, {.inputs = std::numeric_limits<std::uint64_t>::max()});
+    }
     for (std::size_t i = 0; i < hosts_.size(); ++i) {
       if (!authority_.asks_lost_voters(i) || !world_.is_up(hosts_[i])) continue;
       world_.crash(hosts_[i]);  // by the operator who forced the chain: it returns with an empty directory
