@@ -23,7 +23,7 @@ option(ARTILLERY_WERROR "Treat warnings as errors; the presets do" OFF)
 string(COMPARE NOTEQUAL "${PROJECT_SOURCE_DIR}" "${CMAKE_SOURCE_DIR}" artillery_has_parent)
 option(ARTILLERY_UNITY "Compile several sources in one translation unit: a build from nothing takes a third of the CPU"
   ${artillery_has_parent})
-option(ARTILLERY_PRECOMPILE "Compile the headers that most tests and examples include only once" OFF)
+option(ARTILLERY_PRECOMPILE "Compile the headers that most sources include only once" OFF)
 option(ARTILLERY_SHORT_BUILD "Optimize less, the command not at all, and let the compiler use more memory" OFF)
 option(ARTILLERY_CONSUMER_TESTS "Let ctest install the library and build a consumer for each component" ${PROJECT_IS_TOP_LEVEL})
 option(ARTILLERY_HEADER_CHECKS "Compile each public header alone" ${PROJECT_IS_TOP_LEVEL})
