@@ -21,6 +21,7 @@ add_subdirectory(rocksdb_store)
 add_subdirectory(tls)
 add_subdirectory(c)
 
-set(same_options net discovery membership replication node chains sim sim_protocols sim_driver etcd rocksdb_store tls)
+set(same_options net discovery membership replication node chains sim sim_protocols sim_driver etcd rocksdb_store tls
+  discovery_dht c)
 list(TRANSFORM same_options PREPEND artillery_)
 artillery_precompile_standard(artillery_library_headers ${same_options})

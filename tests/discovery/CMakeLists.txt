@@ -12,6 +12,7 @@ artillery_test(discovery_beacon_tests
 artillery_program(discovery_peer SOURCES discovery_peer.cpp LINKS discovery)
 artillery_program(mdns_peer SOURCES mdns_peer.cpp LINKS discovery)
 artillery_tier(system mdns_peer)
+artillery_reuse_standard(artillery_world_headers discovery_peer mdns_peer)
 if(TARGET discovery_beacon_tests)
   add_dependencies(discovery_beacon_tests discovery_peer)
   target_compile_definitions(discovery_beacon_tests PRIVATE "DISCOVERY_PEER=\"$<TARGET_FILE:discovery_peer>\"")

@@ -17,6 +17,7 @@ set_source_files_properties(view_register.cpp PROPERTIES UNITY_GROUP replication
 
 artillery_program(artillery_scenarios SOURCES artillery_scenarios.cpp LINKS artillery_scenario_rooms)
 target_compile_definitions(artillery_scenarios PRIVATE ARTILLERY_SCENARIOS="${CMAKE_CURRENT_SOURCE_DIR}")
+artillery_reuse_standard(artillery_world_headers artillery_scenario_rooms artillery_scenarios)
 
 file(GLOB files CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" "*/*.txt")
 foreach(file IN LISTS files)

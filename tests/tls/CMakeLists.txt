@@ -22,6 +22,7 @@ artillery_test(tls_tests
   LABELS tsan WAITS)
 
 artillery_program(exit_while_running SOURCES exit_while_running.cpp LINKS tls net base)
+artillery_reuse_standard(artillery_world_headers exit_while_running)
 target_include_directories(exit_while_running PRIVATE "${PROJECT_SOURCE_DIR}/tests")
 add_test(NAME "tls: a program exits while another thread makes connections" COMMAND exit_while_running)
 set_tests_properties("tls: a program exits while another thread makes connections" PROPERTIES TIMEOUT 60)

@@ -90,3 +90,7 @@ artillery_world(explore
     explorer/explore_membership.cpp
     explorer/explore_network.cpp explorer/explore_register.cpp explorer/explore_scopes.cpp explorer/explore_views.cpp
   LINKS artillery_sim_chain artillery_sim_membership)
+
+set(worlds membership discovery register chain nodes chains operations explore)
+list(TRANSFORM worlds PREPEND artillery_sim_)
+artillery_precompile_standard(artillery_world_headers ${worlds})

@@ -23,6 +23,7 @@ function(artillery_mutated world core)
   target_include_directories(artillery_mutated_${world} PUBLIC "${PROJECT_SOURCE_DIR}/src" "${PROJECT_SOURCE_DIR}/tests")
   target_link_libraries(artillery_mutated_${world} PUBLIC artillery_sim PRIVATE artillery_warnings cereal::cereal)
   set_target_properties(artillery_mutated_${world} PROPERTIES UNITY_BUILD ${ARTILLERY_UNITY} CXX_EXTENSIONS OFF)
+  artillery_reuse_standard(artillery_world_headers artillery_mutated_${world})
 endfunction()
 
 artillery_mutated(membership membership)
