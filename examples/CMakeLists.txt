@@ -6,13 +6,16 @@ artillery_precompile(artillery_example_headers LINKS asio::asio
   HEADERS <artillery/node.hpp> <asio/co_spawn.hpp> <asio/detached.hpp> <asio/io_context.hpp> <asio/use_awaitable.hpp>
     <asio/use_future.hpp> <iostream>)
 
+# Each takes seconds to compile. So the fast tier has only README's program, and those in C and Python.
+artillery_example(hello LINKS node)
+
 foreach(name_and_room IN ITEMS "discover discovery" "own_provider discovery" "dns_peers discovery" "chat membership" "events_cereal membership" "kv replication" "heal replication" "node node" "simulate sim"
     "own_loop membership" "laptop membership" "two_machines node" "lock node" "election node" "registry node" "mirror node"
     "counter node" "own_authority replication" "presence membership" "divided_cache membership")
   separate_arguments(pair UNIX_COMMAND "${name_and_room}")
   list(GET pair 0 name)
   list(GET pair 1 room)
-  artillery_example(${name} LINKS ${room})
+  artillery_example(${name} LINKS ${room} TIER system)
 endforeach()
 
 # With an expected output, ctest ignores the exit code. The anchors reject any other text, such as a sanitizer's report.
@@ -30,12 +33,10 @@ set_tests_properties("example: divided_cache" PROPERTIES PASS_REGULAR_EXPRESSION
 00000001: <h1>help</h1> computed
 $]])
 
-# The program of README.md.
-artillery_example(many_chains LINKS chains)
-artillery_example(hello LINKS node)
+artillery_example(many_chains LINKS chains TIER system)
 
 # Without replication: `artillery/node/forward_seeds.hpp` needs only these two modules.
-artillery_example(find_members LINKS discovery membership)
+artillery_example(find_members LINKS discovery membership TIER system)
 
 # A peer, which tests/system/embedding runs.
 add_executable(example_share_files share_files.cpp)
@@ -45,15 +46,15 @@ artillery_reuse_precompiled(example_share_files artillery_example_headers)
 artillery_tier(system example_share_files)
 
 # A whole protocol with its tests.
-artillery_example(lease_election LINKS sim_driver)
+artillery_example(lease_election LINKS sim_driver TIER system)
 add_test(NAME "example: lease_election finds and shrinks its planted bug" COMMAND example_lease_election bug)
 add_test(NAME "example: lease_election on real sockets"
   COMMAND example_lease_election real "${CMAKE_CURRENT_BINARY_DIR}/lease_election")
-set_tests_properties("example: lease_election finds and shrinks its planted bug" PROPERTIES TIMEOUT 120 LABELS example
+set_tests_properties("example: lease_election finds and shrinks its planted bug" PROPERTIES TIMEOUT 120 LABELS "example;system"
   PASS_REGULAR_EXPRESSION "shrunk in [0-9]+ runs: [^\n]* faults [0-9][0-9] -> [1-9],.*crashes.*two nodes lead at once\nreplay: ")
-set_tests_properties("example: lease_election on real sockets" PROPERTIES TIMEOUT 60 LABELS example)
+set_tests_properties("example: lease_election on real sockets" PROPERTIES TIMEOUT 60 LABELS "example;system")
 
-# Examples that need another library are in the system tier.
+# These need another library.
 if(artillery_has_json)
   artillery_example(events_json LINKS membership nlohmann_json::nlohmann_json TIER system)
 endif()

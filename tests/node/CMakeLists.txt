@@ -15,7 +15,7 @@ artillery_test(node_socket_tests
   LABELS tsan WAITS)
 target_compile_definitions(node_socket_tests PRIVATE RELEASED_DATA="${PROJECT_SOURCE_DIR}/tests/system/released")
 # Errors of g++ with temporaries in coroutines are only visible under its own address sanitizer.
-artillery_test(coroutine_calls_tests SOURCES coroutine_calls_test.cpp LINKS node discovery membership replication)
+artillery_test(coroutine_calls_tests SOURCES coroutine_calls_test.cpp LINKS node discovery membership replication TIER system)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT ARTILLERY_SANITIZE)
   set_target_properties(coroutine_calls_tests PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
   target_compile_options(coroutine_calls_tests PRIVATE -fsanitize=address)

@@ -2,4 +2,4 @@
 artillery_test(sim_product_tests
   SOURCES checker_test.cpp driver_test.cpp protocols_test.cpp runner_test.cpp
   LINKS sim_driver sim_protocols
-  LABELS tsan)
+  LABELS tsan TIER system)
