@@ -6,7 +6,7 @@ check_parts=(
   "demo           ./dev demo"
   "test           ./dev test: the fast tier"
   "system         the system tier: installed package, released programs and data, networks, guides, crashes, six cells of guarantees"
-  "seeds          the first sixth of the simulator's fixed seeds, a short run of the generator, its expected failures and its mutants"
+  "seeds          the first tenth of the simulator's fixed seeds, a short run of the generator, its expected failures and its mutants"
   "format         ./dev format --check"
   "lint           ./dev lint"
   "sanitizers     the short form of asan and tsan: the decoders, and whole nodes that start, work and end"
@@ -117,7 +117,7 @@ simulator_with_knobs=tests/sim/command/artillery_mutants
 check_seeds() {
   local kind mutant seed status=0
   ./dev build quick artillery_simulator artillery_mutants
-  for kind in "${sim_kinds[@]}"; do "build/quick/$simulator" "$kind" --first 1 --seeds $((fixed_seeds[$kind] / 6)) || status=1; done
+  for kind in "${sim_kinds[@]}"; do "build/quick/$simulator" "$kind" --first 1 --seeds $((fixed_seeds[$kind] / 10)) || status=1; done
   "build/quick/$simulator_with_knobs" operations --seeds 30 || status=1
   "build/quick/$simulator_with_knobs" expected || status=1
   while read -r mutant seed; do

@@ -88,3 +88,5 @@ foreach(commit IN LISTS released)
   # The longest tests start first.
   set_tests_properties("consumer: programs of ${commit}" PROPERTIES TIMEOUT 1200 COST 100)
 endforeach()
+# Each of these has a successor among the programs of 054ca21f.
+set_property(TEST "consumer: programs of 27cdf93" APPEND PROPERTY LABELS long)
