@@ -26,7 +26,7 @@ option(ARTILLERY_UNITY "Compile several sources in one translation unit: a build
 option(ARTILLERY_PRECOMPILE "Compile the headers that most sources include only once" OFF)
 option(ARTILLERY_SHORT_BUILD "Optimize less, the command not at all, and let the compiler use more memory" OFF)
 option(ARTILLERY_CONSUMER_TESTS "Let ctest install the library and build a consumer for each component" ${PROJECT_IS_TOP_LEVEL})
-option(ARTILLERY_HEADER_CHECKS "Compile each public header alone" ${PROJECT_IS_TOP_LEVEL})
+option(ARTILLERY_HEADER_CHECKS "Compile each public header alone; in the shortest build, all together" ${PROJECT_IS_TOP_LEVEL})
 option(ARTILLERY_STATIC_RUNTIME "Link libstdc++ into the command and the C library, for systems with an older one" OFF)
 option(ARTILLERY_FAIL_POINTS "Compile the fail points (docs/embedding/simulator.md); for tests only" OFF)
 set(ARTILLERY_COMPONENTS "" CACHE STRING "Build and install only these components, and those that they need; empty: all")

@@ -6,7 +6,7 @@ artillery_precompile(artillery_example_headers LINKS asio::asio
   HEADERS <artillery/node.hpp> <asio/co_spawn.hpp> <asio/detached.hpp> <asio/io_context.hpp> <asio/use_awaitable.hpp>
     <asio/use_future.hpp> <iostream>)
 
-# Each takes seconds to compile. So the fast tier has only README's program, and those in C and Python.
+# Each example in C++ takes seconds to compile. So the fast tier has only README's program, and those in C and Python.
 artillery_example(hello LINKS node)
 
 foreach(name_and_room IN ITEMS "discover discovery" "own_provider discovery" "dns_peers discovery" "chat membership" "events_cereal membership" "kv replication" "heal replication" "node node" "simulate sim"

@@ -18,4 +18,4 @@ artillery_library(sim_protocols
     protocols/membership_host.cpp
   LINKS membership replication sim)
 set_target_properties(artillery_sim_protocols PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
-artillery_tier(system artillery_sim_protocols)  # only examples and tests of that tier use it
+artillery_tier(system artillery_sim_protocols)  # no fast test uses it
