@@ -336,6 +336,7 @@ void core::halt(std::string why, step& at, log_level level) {
   replicas_.halt(at);
   routes_.clear();
   local_ = {};
+  rebuilt_ = {};
 }
 
 /// M7: the lost table may itself be a rebuilt one that this node reads only later. That must not end the halt.
@@ -466,7 +467,9 @@ std::string core::table_problem(time_point now) const {
 }
 
 chains::status core::status(time_point now) const {
-  chains::status known = status_of(settings_, table(), hosts_, nullptr, now, local_.dead_chains());
+  std::set<std::size_t> dead = local_.dead_chains();
+  dead.insert(rebuilt_.lost().begin(), rebuilt_.lost().end());
+  chains::status known = status_of(settings_, table(), hosts_, nullptr, now, dead);
   // This node's own replica is the evidence, so the finding is passed on in surveys.
   for (finding& each : known.health.findings) {
     if (each.code == finding_code::chain_unavailable && local_.dead_chains().contains(each.chain.value()))

@@ -8,6 +8,7 @@
 #include "artillery/replication/slots.hpp"
 #include "chains/fuller_copy.hpp"
 #include "chains/host_findings.hpp"
+#include "chains/mutant.hpp"
 #include "chains/pending_changes.hpp"
 #include "chains/placement/placement.hpp"
 #include "chains/placement/planner.hpp"
@@ -118,14 +119,27 @@ std::string explain_restoring(const status& known) {
          ". Restore each part of the backup at one node, and start these nodes";
 }
 
-std::string explain_rebuilding(const table_rows& table, const host_list& hosts, const status& known) {
+/// Another rebuild refuses while all holders run and have their copies. Only a holder knows that it lacks one.
+std::string explain_rebuilding(const table_rows& table, const host_list& hosts, const status& known,
+                               const std::set<std::size_t>& dead) {
   std::set<node_id> holders;
+  std::set<node_id> stopped;
+  bool lacks_copy = false;
   for (std::size_t chain = 0; chain < table.sources.size(); ++chain) {
-    if (!table.views.contains(chain)) holders.insert(table.sources[chain].nodes.front());
+    if (table.views.contains(chain)) continue;
+    const node_id& holder = table.sources[chain].nodes.front();
+    const host_list::host* const host = hosts.find(holder);
+    holders.insert(holder);
+    if (host == nullptr || !host->runs || mutant(chains_mutation::advises_rebuild)) stopped.insert(holder);
+    lacks_copy = lacks_copy || dead.contains(chain);
   }
-  return "the placement table was rebuilt, and waits for the data of " +
-         name_chains(known, [](const chain_status& each) { return each.view.epoch == 0; }) + " at " +
-         name_nodes(holders, hosts) + ". Start these nodes. Only if their data is lost, run `artillery recover` again";
+  const std::string cause = "the placement table was rebuilt, and waits for the data of " +
+                            name_chains(known, [](const chain_status& each) { return each.view.epoch == 0; }) + " at " +
+                            name_nodes(holders, hosts);
+  if (lacks_copy)
+    return cause + ". A copy at this node has failed or lost records since then. Run `artillery recover` again";
+  if (stopped.empty()) return cause + ". Wait while the copies are read, or see the status there";
+  return cause + ". Start " + name_nodes(stopped, hosts) + ". Only if that data is lost, run `artillery recover` again";
 }
 
 void warn_of_outsiders(const table_rows& table, const host_list& hosts, time_point now, status& into) {
@@ -207,7 +221,7 @@ status status_of(const settings& own, const table_rows& table, const host_list& 
   if (table.views.size() < own.count) {
     found.about(own.id).add(finding_code::chains_not_formed,
                             table.cluster.backup == 0    ? explain_founding(own, table, hosts, known)
-                            : table.cluster.is_rebuilt() ? explain_rebuilding(table, hosts, known)
+                            : table.cluster.is_rebuilt() ? explain_rebuilding(table, hosts, known, dead)
                                                          : explain_restoring(known));
     return known;
   }

@@ -8,6 +8,7 @@
 #include "chains/fuller_copy.hpp"
 #include "chains/placement/placement.hpp"
 #include "chains/placement/planner.hpp"
+#include "chains/reports.hpp"
 #include "node/diagnosis/findings.hpp"
 
 namespace artillery::chains {
@@ -122,6 +123,14 @@ void warn_of_departures(const host_list& hosts, status& into) {
   into.health.findings.back().severity = finding_severity::warning;
 }
 
+/// Returns a node that still reads its copy of the chain, or null.
+const host_status* reader_of(std::size_t chain, const status& known, const survey_answers* answers) {
+  if (answers == nullptr) return nullptr;
+  const auto found = std::ranges::find_if(
+      known.hosts, [&](const host_status& each) { return report_from(each.id, chain, *answers).is_reading; });
+  return found == known.hosts.end() ? nullptr : &*found;
+}
+
 }  // namespace
 
 std::string advise_drain(const status& known) {
@@ -142,17 +151,28 @@ std::string advise_restart(const status& known, const host_list& hosts, const su
   if (answers != nullptr && std::ranges::any_of(known.hosts, is_silent))
     return "These nodes run, but have not answered: " + name_hosts(known, is_silent) +
            ". Check their load and the network, and see the status there";
+  std::set<node_id> readers;
   std::set<node_id> lost;
   std::string restores;
   std::size_t count = 0;
   for (std::size_t i = 0; i < known.chains.size(); ++i) {
     const bool returns = answers != nullptr && returning_replica(i, known.chains[i].view, *answers);
-    if (known.chains[i].copies != 0 || returns || ++count > advised_commands_max) continue;
+    if (known.chains[i].copies != 0 || returns) continue;
+    // To read a copy can take hours, and `recover` refuses meanwhile.
+    if (const host_status* const reader = reader_of(i, known, answers)) {
+      readers.insert(reader->id);
+      continue;
+    }
+    if (++count > advised_commands_max) continue;
     const std::vector<node_id>& wanted = known.chains[i].wanted;
     if (std::ranges::none_of(wanted, [&](const node_id& each) { return hosts.is_present(each); }))
       lost.insert(wanted.begin(), wanted.end());
     restores += (count == 1 ? "`" : ", `") + ("artillery restore FILE --shard " + std::to_string(i)) + '`';
   }
+  if (count == 0 && !readers.empty())
+    return "Wait: copies are still being read at " +
+           name_hosts(known, [&readers](const host_status& each) { return readers.contains(each.id); }) +
+           ". If a node is stuck, stop it";
   if (count == 0) return "Wait: they restart from the disks of their nodes";
   const std::string drains = drain_commands(known, [&lost](const node_id& each) { return lost.contains(each); });
   return "Start the nodes that held the data, and wait for them. Only if it is lost for good, run " +

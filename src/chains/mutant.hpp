@@ -31,6 +31,7 @@ enum class chains_mutation : std::uint8_t {
   rebuilds_unasked,      ///< a rebuild does not wait for the operator's consent
   rebuilds_low_epochs,   ///< the epochs of a rebuilt table are not above those in the directories
   rebuilds_former_size,  ///< a rebuild takes the number of copies from the settings, although it was resized
+  advises_rebuild,       ///< the status advises a rebuild while the nodes join a rebuilt table
   keeps_former_size,     ///< running replicas keep the number of copies with which they were started
   settles_early,         ///< a resize counts as finished while replicas still move
   keeps_stalled_move,    ///< a move without progress is never abandoned

@@ -372,11 +372,13 @@ TEST_CASE("no recovery is advised for a shard that restarts from its disks", "[c
   const node_id only = add_nodes(fleet, 1).front();
   require_rest(fleet);
   const bool is_returning = GENERATE(false, true);
-  const artillery::chains::survey_answers answers{{only, {{.chain = 0, .is_returning = is_returning}}}};
+  const bool is_reading = GENERATE(false, true);
+  const artillery::chains::survey_answers answers{
+      {only, {{.chain = 0, .is_reading = is_reading, .is_returning = is_returning}}}};
   const auto known = artillery::chains::status_of(fleet.settings(), fleet.rows(), fleet.hosts(), &answers, fleet.now());
   const artillery::finding* const outage = known.health.find(artillery::finding_code::chain_unavailable);
   REQUIRE(outage != nullptr);
-  CHECK(outage->remedy.contains("`artillery recover`") == !is_returning);
+  CHECK(outage->remedy.contains("`artillery recover`") == (!is_returning && !is_reading));
 }
 
 TEST_CASE("repairs go on while a third of the nodes is absent", "[chains][placement]") {

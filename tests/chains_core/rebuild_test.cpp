@@ -135,6 +135,21 @@ TEST_CASE("a node follows only a table that was rebuilt from its own", "[chains]
   CHECK_FALSE(table_guard{table.cluster.id + 2}.adopt_rebuilt(table, 0, true, all.at));
 }
 
+TEST_CASE("a second rebuild is advised only if a holder is away, or lacks its copy", "[chains][rebuild]") {
+  halted_fleet all;
+  const table_rows table = all.rebuilt();
+  const auto advice = [&](const std::set<std::size_t>& dead) {
+    const status known = status_of(all.own, table, all.fleet.hosts(), nullptr, all.fleet.now(), dead);
+    REQUIRE(known.health.find(finding_code::chains_not_formed) != nullptr);
+    return known.health.find(finding_code::chains_not_formed)->text();
+  };
+  CHECK_THAT(advice({}), Contains("Wait") && !Contains("artillery recover"));
+  CHECK_THAT(advice({0}), Contains("lost records") && Contains("`artillery recover`"));
+  all.fleet.set_present(table.sources[0].nodes.front(), false);
+  all.fleet.tick();
+  CHECK_THAT(advice({}), Contains("Start") && Contains("`artillery recover`"));
+}
+
 TEST_CASE("the answer of an older release is no inventory", "[chains][rebuild]") {
   CHECK_FALSE(decode_inventory(encode_report({})));
   CHECK_FALSE(decode_inventory(encode_report({{.chain = 1}})));

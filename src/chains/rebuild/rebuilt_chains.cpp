@@ -38,17 +38,19 @@ replication::view rebuilt_view(std::size_t chain, const cluster_row& cluster, co
 }  // namespace
 
 void rebuilt_chains::update(const table_rows& table, const host_list& hosts, const replica_host& replicas, step& at) {
+  lost_.clear();
+  if (table.sources.size() != at.settings.count) return;
   const host_list::host* const self = hosts.find(at.settings.id);
-  if (table.sources.size() != at.settings.count || self == nullptr || !self->is_present || !at.is_due(writes_at_))
-    return;
+  const bool may_write = self != nullptr && self->is_present && at.is_due(writes_at_);
   const auto copies = stored_copies(replicas, at.facts);
   table_update update;
-  for (std::size_t chain = 0; chain < table.sources.size() && !update.is_full(); ++chain) {
+  for (std::size_t chain = 0; chain < table.sources.size(); ++chain) {
     const chain_source& source = table.sources[chain];
     if (table.views.contains(chain) || source.nodes.front() != at.settings.id) continue;
     const stored_copy own = copies.contains(chain) ? copies.at(chain) : stored_copy{.is_read = true};
     // The operator's consent does not cover a copy that has lost records since.
-    if (!own.is_read || own.has_failed || is_fuller(source.last, own.last)) continue;
+    if (own.has_failed || (own.is_read && is_fuller(source.last, own.last))) lost_.insert(chain);
+    if (!own.is_read || lost_.contains(chain) || !may_write || update.is_full()) continue;
     update.replace_wanted(chain, {{}, table.version_of(wanted_key(chain))}, source.nodes);
     update.replace_view(chain, {{}, table.version_of(view_key(chain))},
                         rebuilt_view(chain, table.cluster, self->at, at));

@@ -1,5 +1,8 @@
 #pragma once
 
+#include <cstddef>
+#include <set>
+
 #include "chains/placement/replica_host.hpp"
 
 namespace artillery::chains {
@@ -9,8 +12,11 @@ namespace artillery::chains {
 class rebuilt_chains {
 public:
   void update(const table_rows& table, const host_list& hosts, const replica_host& replicas, step& at);
+  /// The chains for which the table waits in vain: this node's copy has failed, or has lost records since the rebuild.
+  [[nodiscard]] const std::set<std::size_t>& lost() const noexcept { return lost_; }
 
 private:
+  std::set<std::size_t> lost_;
   time_point writes_at_ = time_point::min();
 };
 

@@ -56,6 +56,8 @@ class Operator:
         """Returns each command with the node at which it should run."""
         by_name = {each.name: each for each in self._cluster.running()}
         printed = " ".join(node.run("status", codes=None).stdout.replace("\n ", " ").replace("\n", ". ").split())
+        if COMMAND.search(printed):
+            print(f"{node.name}$ artillery status\n{printed}")
         return list(dict.fromkeys((command, by_name.get(name, node)) for command, name in COMMAND.findall(printed)))
 
     def follow_advice(self, nodes=None, consents=True):

@@ -125,12 +125,27 @@ void table_rebuild::follow_advice() {
     const std::vector<machine*> all = running_hosts();
     machine& at = attempt == 0 ? any_host() : *all[static_cast<std::size_t>(attempt) % all.size()];
     // A restart opens failed replicas again.
-    if (run(at, true).error == errc::last_copy) {
+    const std::error_code error = run(at, true).error;
+    if (error == errc::last_copy) {
       for (machine* each : all) site_.cluster.kill(*each, false);
       for (machine* each : all) site_.cluster.start(*each);
     }
+    if (!error) await_rebuilt_table();
     site_.world.run_until([this] { return is_finished(); }, 15s);
   }
+}
+
+/// After a rebuild that has succeeded, another one would be refused.
+void table_rebuild::await_rebuilt_table() {
+  const auto advises = [](const machine* at) {
+    const health_report health = at->process->health();
+    const finding* const waits = health.find(finding_code::chains_not_formed);
+    return waits != nullptr && waits->text().contains("`artillery recover`");
+  };
+  const std::vector<machine*> all = running_hosts();
+  const auto is_wrong = [&] { return running_hosts() == all && std::ranges::any_of(all, advises); };
+  site_.world.run_until([&] { return is_finished() || is_wrong(); }, 15s);
+  if (is_wrong()) site_.cluster.checks().fail("M7: a node advises another rebuild after one has succeeded");
 }
 
 bool table_rebuild::stage() {

@@ -32,6 +32,7 @@ private:
   chains::call_result run(machine& at, bool is_confirmed);
   void interrupt_attempt();
   void follow_advice();
+  void await_rebuilt_table();
   [[nodiscard]] bool is_finished() const;
 
   const chains_site& site_;
