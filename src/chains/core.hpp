@@ -87,6 +87,7 @@ public:
   /// Whether this node has seen all chains founded, and has not stopped them.
   [[nodiscard]] bool is_formed() const noexcept { return halt_.empty() && table().views.size() >= settings_.count; }
   [[nodiscard]] const table_rows& table() const noexcept { return copy_.rows(); }
+  [[nodiscard]] const host_list& hosts() const noexcept { return hosts_; }
   [[nodiscard]] const chains::counters& counters() const noexcept { return counters_; }
   /// Returns where this node reaches the replicas of a chain, from head to tail.
   [[nodiscard]] std::vector<endpoint> contacts_of(std::size_t chain) const;

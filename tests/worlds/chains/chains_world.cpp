@@ -223,6 +223,12 @@ private:
         return cluster_.note("roots_lost", cluster_.machines().front());  // only a rebuild helps
       }
     }
+    // No replica moves to a node on probation, which lasts up to an hour.
+    if (goes_on() && has_probation()) {
+      world_.run_until([this] { return !has_probation() || !goes_on(); }, 70min);
+      unrest = await_rest();
+      if (unrest.empty()) return cluster_.note("rests", cluster_.machines().front());
+    }
     if (!goes_on()) return;
     for (const machine& each : cluster_.machines()) {
       if (each.process == nullptr) continue;
@@ -231,6 +237,15 @@ private:
       for (const std::string& warning : known.warnings) unrest += " " + warning;
     }
     cluster_.checks().fail("M5: " + unrest);
+  }
+
+  [[nodiscard]] bool has_probation() {
+    return std::ranges::any_of(cluster_.machines(), [](const machine& at) {
+      if (at.process == nullptr) return false;
+      const chains::host_list& hosts = chains_process::of(at).core().hosts();
+      return std::ranges::any_of(
+          hosts.all(), [&](const auto& each) { return each.second.is_present && hosts.is_unreliable(each.first); });
+    });
   }
 
   /// Returns why the cluster is not at rest in time, or an empty text.
