@@ -53,6 +53,15 @@ action::set_route route_of(std::size_t chain, const replication::view& view, con
   return route;
 }
 
+/// An accuser that loses packets can stall the root, but then for all nodes. So two others must still reach the table.
+/// Their tags need time to show the opposite.
+bool is_cut_off_alone(const node_id& node, const host_list& hosts, time_point now) {
+  const host_list::host* const own = hosts.find(node);
+  const auto reaches_table = [](const auto& each) { return each.second.is_present && !each.second.tag.is_cut_off; };
+  return own != nullptr && own->tag.is_cut_off && own->worsened_at + knobs::unfit_patience.value() <= now &&
+         std::ranges::count_if(hosts.all(), reaches_table) >= 2;
+}
+
 }  // namespace
 
 core::core(const settings& own, stored_layout stored, detail::random random)
@@ -199,6 +208,7 @@ void core::testify(step& at) {
   const auto accuses = [](const auto& each) { return !each.second.status.accused.empty(); };
   if (witnesses_.is_idle() && std::ranges::none_of(at.facts.replicas, accuses)) return;
   detail::witness_step asked{settings_.id, at.now()};
+  asked.lacks_authority = !copy_.outage(at.now()).empty() && is_cut_off_alone(settings_.id, hosts_, at.now());
   for (const auto& [chain, own] : at.facts.replicas) {
     if (own.failure.empty()) asked.replicas.push_back(&own.status);
   }

@@ -310,8 +310,12 @@ void node_core::recover_chain(node_step& step) {
 /// The voters are the best witnesses, since a change of the view needs them anyway.
 void node_core::testify(node_step& step) {
   if (witnesses_.is_idle() && step.facts.replica.accused.empty()) return;
-  witness_step asked{settings_.id, step.now, {&step.facts.replica}};
-  for (const replication::member& each : step.facts.replica.view.voters) {
+  const replication::replica_status& own = step.facts.replica;
+  witness_step asked{settings_.id, step.now, {&own}};
+  // No single host decides whether a majority of the voters answers.
+  asked.lacks_authority =
+      own.lease_requested_at != time_point::min() && own.confirmed_until() <= step.now - own.view.lease;
+  for (const replication::member& each : own.view.voters) {
     const node_id& who = each.id.node;
     if (!step.lives.is_own(who) && (step.lives.is_present(who) || step.lives.has_failed(who)))
       asked.candidates.push_back(who);

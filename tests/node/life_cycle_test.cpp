@@ -265,6 +265,7 @@ struct accusing_node {
   replication::replica_status own;
   witnesses accuser;
   time_point now{1h};
+  bool b_lacks_authority = false;
 
   accusing_node() { own.accused = ids("b"); }
   /// Returns the answer of a node with this replica. Its own probes are answered by `reached`.
@@ -275,6 +276,7 @@ struct accusing_node {
     query.payload = question;
     asked.on_question(query);
     witness_step step{id(name), now, {&replica}};
+    step.lacks_authority = name == 'b' && b_lacks_authority;
     asked.update(step);
     std::vector<std::pair<node_id, std::string>> answers;
     for (const node_id& each : ids(reached)) answers.emplace_back(each, "");
@@ -302,6 +304,13 @@ struct accusing_node {
 TEST_CASE("one round confirms the failure of a replica that is down or does not serve", "[node][life]") {
   CHECK(accusing_node{}.round("c", ""));
   CHECK(accusing_node{}.round("bc", "b", false));
+}
+
+TEST_CASE("one round confirms the failure of a replica that is cut off from the authority", "[node][life]") {
+  accusing_node a;
+  CHECK_FALSE(a.round("bc", "b"));
+  a.b_lacks_authority = true;
+  CHECK(a.round("bc", "b"));
 }
 
 TEST_CASE("a host that loses packets gets no confirmation against a healthy replica", "[node][life]") {

@@ -61,6 +61,7 @@ std::optional<witness_message> decode_witness_message(std::string_view text) {
 }
 
 bool serves_chain(const witness_step& step, std::uint64_t chain) {
+  if (step.lacks_authority) return false;
   return std::ranges::any_of(step.replicas, [chain](const replication::replica_status* own) {
     return own->chain == chain && !own->disk_failed && !own->is_storage_blocked() && is_replica_role(own->role);
   });
