@@ -425,6 +425,7 @@ void core::on_message(const connection& from, bytes_view message, const step_con
   auto read = datagrams_.read(message);
   if (read.error) return drop(read.error, from);
   if (self_.is_active()) {
+    loss_tests_.on_plain_datagram(read.value.body, step.now);
     on_datagram(from.peer, read.value, step);
     finish_input(step);
   } else if (const auto* asked = std::get_if<ping>(&read.value.body)) {
@@ -578,6 +579,7 @@ void core::on_wrapped(stream& by, const wrapped& m, const step_context& step) {
     sender->path.fails_there();
     check_member(*sender, step);  // the ack shows whether datagrams pass again
   }
+  if (is_small && loss_tests_.refuses_wrapped(read.value.body, step.now)) return;
   const endpoint from = sender->at();
   on_datagram(from, read.value, step);
 }
@@ -1170,7 +1172,7 @@ void core::check_invariants() const {
 std::uint64_t core::hash(time_point now) const {
   detail::state_hash into;
   const auto add = [&](const auto&... part) { (part.hash(into, now), ...); };
-  add(datagrams_, streams_, addresses_, events_, fetches_, messages_, queries_, maps_);
+  add(datagrams_, streams_, addresses_, events_, fetches_, messages_, queries_, loss_tests_, maps_);
   add(self_, roster_, detector_, gossip_, view_repair_, exchange_, seeds_, reconnector_, leave_);
   add(verifier_, screen_, unmet_);
   joining_.hash(into, now);

@@ -14,6 +14,7 @@
 #include "membership/maps/map_sharing.hpp"
 #include "membership/messaging/event_repair.hpp"
 #include "membership/messaging/fetches.hpp"
+#include "membership/messaging/loss_tests.hpp"
 #include "membership/messaging/messages.hpp"
 #include "membership/messaging/queries.hpp"
 #include "membership/messaging/unmet_senders.hpp"
@@ -270,6 +271,7 @@ private:
   bool batches_inputs_ = false;
   bool is_in_batch_ = false;
   queries queries_;
+  loss_tests loss_tests_;
 
   // maps/
   map_sharing maps_;

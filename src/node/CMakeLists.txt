@@ -16,7 +16,7 @@ set(core_sources chain_lives.cpp chain_tags.cpp core.cpp keys_tag.cpp module_con
   procedures/loss_recovery.cpp procedures/replace_procedure.cpp procedures/route_keeper.cpp procedures/stop_check.cpp
   procedures/original_probe.cpp procedures/succession.cpp procedures/recover_procedure.cpp
   procedures/drain_procedure.cpp life_cycle/copy_policy.cpp life_cycle/peer_report.cpp life_cycle/witnesses.cpp
-  life_cycle/leave_rule.cpp life_cycle/restart_rule.cpp procedures/operator_sequence.cpp procedures/restart_check.cpp procedures/stand_in_search.cpp
+  life_cycle/accusation.cpp life_cycle/leave_rule.cpp life_cycle/restart_rule.cpp procedures/operator_sequence.cpp procedures/restart_check.cpp procedures/stand_in_search.cpp
   leave/leave_evidence.cpp leave/leave_messages.cpp leave/leave_procedure.cpp leave/leave_texts.cpp leave/withdrawal.cpp
   survey/own_report.cpp survey/peer_survey.cpp survey/report_checks.cpp survey/survey_rounds.cpp)
 set(io_sources io/action_runner.cpp io/calls.cpp io/node.cpp io/node_directory.cpp

@@ -43,6 +43,7 @@ enum class node_mutation : std::uint8_t {
   leaves_as_leader,         ///< a node leaves without resigning from its term
   bars_replaced_node,       ///< the chain never admits a node again that was replaced
   evicts_without_witness,   ///< a replica becomes the only one by its own accusation
+  needs_lossless_network,   ///< each lost answer of a witness begins the confirmation anew
   relies_on_leaving_node,   ///< a node that leaves counts as a copy
   joins_with_unsaved_writes,  ///< a node joins a successor although that loses writes
   forces_before_lineage,      ///< a node forces a chain before its directory records that

@@ -408,6 +408,36 @@ TEST_CASE("if one of the named members is of an earlier version, the query is di
   CHECK(t.out.all<membership::gossip>().front().message.items.events.front().question != nullptr);
 }
 
+TEST_CASE("a loss test passes over a stream only where no datagram delivers one", "[membership][query]") {
+  asker t;
+  const peer& p = t.peers[0];
+  const auto test = [&](std::uint64_t number) {
+    membership::direct_query asked = asked_by(t, p, number);
+    asked.topic = "artillery.ping";
+    asked.payload = "witness";
+    return asked;
+  };
+  const connection by = connection::stream(2, p.at);
+  t.core.link(by, link_state::up, t.now, t.out);
+  bool is_first = true;
+  const auto wrap = [&](const membership::direct_query& asked) {
+    std::vector<std::byte> datagram;
+    membership::datagram_writer writer{datagram, detail::cluster_tag("default"), 1'400};
+    writer.begin(asked);
+    std::vector<std::byte> frame;
+    membership::write_frame(frame, detail::cluster_tag("default"), std::exchange(is_first, false),
+                            membership::wrapped{membership::shorten(p.id), bytes::copy(writer.seal())});
+    t.core.receive(by, frame, t.now, t.out);
+  };
+  wrap(test(1));
+  CHECK(queries_told(t.out) == 1);
+  t.receive(p.at, test(2));
+  wrap(test(3));
+  CHECK(queries_told(t.out) == 2);
+  wrap(asked_by(t, p, 4));
+  CHECK(queries_told(t.out) == 3);
+}
+
 TEST_CASE("a repeated direct query is delivered once, also after its answer", "[membership][query]") {
   asker t;
   const peer& p = t.peers[0];

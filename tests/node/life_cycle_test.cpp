@@ -1,10 +1,14 @@
 // The pure rules of src/node/life_cycle.
 #include <chrono>
+#include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "base/random.hpp"
 #include "catch.hpp"
+#include "node/life_cycle/accusation.hpp"
 #include "node/life_cycle/copy_policy.hpp"
 #include "node/life_cycle/leave_rule.hpp"
 #include "node/life_cycle/restart_rule.hpp"
@@ -342,6 +346,44 @@ TEST_CASE("a lasting fault between two replicas is confirmed in the end", "[node
   int rounds = 1;
   while (rounds < 100 && !a.round("c", "b")) ++rounds;
   CHECK(rounds == 64);
+}
+
+TEST_CASE("one round in which nobody hears a replica that was heard before confirms nothing", "[node][life]") {
+  accusing_node a;
+  CHECK_FALSE(a.round("bc", "b"));
+  int rounds = 1;
+  while (rounds < 100 && !a.round("c", "")) ++rounds;
+  CHECK(rounds > 2);
+  CHECK(rounds < 20);
+}
+
+/// Returns the round that confirms an accusation, within a minute. Each number is the loss of a thousand exchanges.
+std::optional<int> confirming_round(std::uint64_t seed, std::string_view witnesses, std::uint32_t of_accuser,
+                                    std::uint32_t of_accused, std::uint32_t of_all) {
+  detail::random random{seed};
+  const auto arrives = [&](std::uint32_t loss) { return !random.chance(loss + of_all, 1000); };
+  accusation one;
+  for (int round = 1; round <= 1000; ++round) {
+    std::map<node_id, accusation::answer> answers;
+    if (round == 1 || arrives(of_accuser + of_accused)) answers[id('b')] = accusation::answer::serves;
+    for (const node_id& each : ids(witnesses)) {
+      if (arrives(of_accuser))
+        answers[each] = arrives(of_accused) ? accusation::answer::reached : accusation::answer::missed;
+    }
+    if (one.weigh(answers)) return round;
+  }
+  return std::nullopt;
+}
+
+TEST_CASE("of two replicas that accuse each other, the one with the better network goes on", "[node][life]") {
+  const std::string_view witnesses = GENERATE("c", "cd", "cde");
+  const std::uint32_t of_all = GENERATE(0U, 20U, 40U);
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    CAPTURE(witnesses, of_all, seed);
+    CHECK(confirming_round(seed, witnesses, 0, 0, of_all).value_or(1000) < 320);
+    CHECK(confirming_round(seed, witnesses, 0, 190, of_all).value_or(1000) < 160);
+    CHECK_FALSE(confirming_round(seed, witnesses, 190, 0, of_all));
+  }
 }
 
 }  // namespace

@@ -22,12 +22,6 @@ constexpr std::size_t witnesses_max = 3;
 /// A round takes at most twice the time of a probe, which is a sixteenth of the chain's lease within these bounds.
 constexpr duration probe_time_min = std::chrono::milliseconds{125};
 constexpr duration probe_time_max = std::chrono::seconds{2};
-/// Rounds overlap, so that a silent node does not slow them down.
-constexpr int rounds_per_probe_time = 2;
-/// A host that loses a tenth of its packets hardly ever has this many equal rounds.
-constexpr int steady_rounds_min = 64;
-/// If nobody has answered at all, the authority decides whether the accuser is cut off.
-constexpr int silent_rounds_min = 32;
 
 /// In a question: the accused and their chains. In an answer: those that answer, and the chains that the sender serves.
 struct witness_message {
@@ -67,16 +61,13 @@ bool serves_chain(const witness_step& step, std::uint64_t chain) {
   });
 }
 
-/// Whether the answers of one round show that the accused does not serve the chain, or that the rule cannot be applied.
-bool shows_failure(std::uint64_t chain, const node_id& accused, const std::map<node_id, std::string>& answers) {
-  if (const auto own = answers.find(accused); own != answers.end()) {
-    const auto said = decode_witness_message(own->second);
-    return !said || std::ranges::count(said->chains, chain) == 0;
-  }
-  return !answers.empty() && std::ranges::none_of(answers, [&](const auto& each) {
-    const auto said = decode_witness_message(each.second);
-    return said && std::ranges::count(said->nodes, accused) != 0;
-  });
+accusation::answer meaning_of(std::string_view text, const node_id& sender, std::uint64_t chain,
+                              const node_id& accused) {
+  using enum accusation::answer;
+  const auto said = decode_witness_message(text);
+  if (sender == accused) return said && std::ranges::count(said->chains, chain) != 0 ? serves : does_not_serve;
+  if (!said) return unknown;
+  return std::ranges::count(said->nodes, accused) != 0 ? reached : missed;
 }
 
 }  // namespace
@@ -155,20 +146,12 @@ void witnesses::note_accusations(witness_step& step) {
 }
 
 void witnesses::judge(std::uint64_t round, const answer_map& answers, witness_step& step) {
-  std::set<node_id> answered;
-  for (const auto& each : answers) answered.insert(each.first);
-  const bool has_testimony =
-      std::ranges::any_of(answers, [](const auto& each) { return decode_witness_message(each.second).has_value(); });
   for (auto& [about, one] : accusations_) {
     if (one.rounds.erase(round) == 0) continue;
-    one.steady_rounds = std::exchange(one.answered, answered) == answered ? one.steady_rounds + 1 : 1;
-    one.has_answer = one.has_answer || !answered.empty();
-    const bool is_steady = one.steady_rounds >= (one.has_answer ? steady_rounds_min : silent_rounds_min);
-    const bool has_failed = shows_failure(about.first, about.second, answers);
-    if (!is_steady && !has_failed) continue;
-    const auto how =
-        has_failed && has_testimony ? replication::peer_hint::witnessed : replication::peer_hint::confirmed;
-    step.confirmed.push_back({about.first, about.second, how});
+    const auto& [chain, accused] = about;
+    std::map<node_id, accusation::answer> said;
+    for (const auto& [sender, text] : answers) said.emplace(sender, meaning_of(text, sender, chain, accused));
+    if (const auto how = one.evidence.weigh(said)) step.confirmed.push_back({chain, accused, *how});
   }
 }
 
@@ -191,7 +174,7 @@ void witnesses::ask(witness_step& step) {
     if (asked.size() < question.nodes.size() + witnesses_max) add(asked, each);
   }
   rounds_.emplace(round, std::nullopt);
-  asks_at_ = step.now + question.probe_time / rounds_per_probe_time;
+  asks_at_ = step.now + question.probe_time / accusation::rounds_per_probe_time;
   step.queries.push_back({round, std::move(asked), encode_witness_message(question), 2 * question.probe_time});
 }
 

@@ -11,6 +11,7 @@
 
 #include "artillery/membership/types.hpp"
 #include "artillery/replication/types.hpp"
+#include "node/life_cycle/accusation.hpp"
 
 namespace artillery::detail {
 
@@ -47,12 +48,7 @@ struct witness_step {
 };
 
 /// Keeps a replica from becoming the only one by its own accusation: a host that loses packets sees its healthy peers
-/// fail. The accuser asks other nodes in rounds to probe the accused. The accusation is confirmed if
-///
-/// - the accused answers that it does not serve the chain, or
-/// - neither the accuser nor any witness gets an answer from it, or
-/// - the same nodes have answered every round for seconds. Questions and answers are sent only once, so the accuser
-///   then loses no packets, and the fault lies between the two replicas.
+/// fail. The accuser asks other nodes in rounds to probe the accused. `accusation` weighs their answers.
 ///
 /// The rule is suspended if there is no third node, or if only older releases answer.
 class witnesses {
@@ -75,13 +71,11 @@ private:
     std::uint64_t probe = 0;  ///< number of the query to the accused; 0: not sent yet
     std::optional<answer_map> answers{};
   };
-  struct accusation {
+  struct open_accusation {
     std::set<std::uint64_t> rounds{};  ///< the open ones that cover it
-    bool has_answer = false;           ///< in any round
-    std::set<node_id> answered{};      ///< the last round
-    int steady_rounds = 0;             ///< in a row, with the same nodes in `answered`
+    accusation evidence{};
   };
-  using accusation_map = std::map<std::pair<std::uint64_t, node_id>, accusation>;
+  using accusation_map = std::map<std::pair<std::uint64_t, node_id>, open_accusation>;
 
   /// Returns true once the question is answered.
   [[nodiscard]] bool testify(testimony& one, witness_step& step);

@@ -18,6 +18,7 @@ namespace artillery::sim {
 /// - N5: A chain with too few copies admits any usable node in time.
 /// - N6: A lossy host never becomes the only replica.
 /// - N7: When a resize has settled, every copy of the log is complete.
+/// - N8: If no stream arrives, one replica soon goes on alone, also while datagrams are lost.
 class life_checks {
 public:
   /// `loads`: one for each chain with the users' data.

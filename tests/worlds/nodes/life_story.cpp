@@ -17,7 +17,8 @@ using namespace std::chrono_literals;
 std::vector<node_config> nodes_of(life_episode episode) {
   using enum life_episode;
   const bool has_spare = episode == spare_returns || episode == upgrade;
-  std::vector<node_config> all(episode == replacement ? 6 : episode == recovery ? 5 : has_spare ? 4 : 3);
+  const bool has_five = episode == recovery || episode == lossy_host;
+  std::vector<node_config> all(episode == replacement ? 6 : has_five ? 5 : has_spare ? 4 : 3);
   for (std::size_t i = 0; i < all.size(); ++i) {
     all[i].name = all[i].directory = "n" + std::to_string(i);
     all[i].expect = episode == recovery ? 5 : 3;
@@ -138,16 +139,17 @@ void life_story::replace_hosts() {
 }
 
 void life_story::lose_packets() {
-  for (int spell = 0; spell < 3 && checks_.await_rest(3); ++spell) {
-    machine& at = machines_[static_cast<std::size_t>(random_.below(machines_.size()))];
+  constexpr std::size_t replicas = 3;
+  for (int spell = 0; spell < 3 && checks_.await_rest(replicas); ++spell) {
+    machine& at = machines_[static_cast<std::size_t>(random_.below(replicas))];
     const std::vector<std::uint64_t> since = checks_.epochs();
     cluster_.note("lossy_spells", at);
     const bool only_inbound = random_.chance(1, 2);
     const auto loss = static_cast<std::uint32_t>(random_.between(100, 300));
     cluster_.hosts().set_loss(at.index, loss, only_inbound);
     // With a third replica, the healthy ones nearly always drop the lossy one first.
-    const std::size_t third = (at.index + 1) % machines_.size();
-    for (std::size_t i = 0; i < machines_.size() && spell != 0; ++i) {
+    const std::size_t third = (at.index + 1) % replicas;
+    for (std::size_t i = 0; i < replicas && spell != 0; ++i) {
       if (i == third) continue;
       cluster_.hosts().stall(third, i, 8s);
       cluster_.hosts().stall(i, third, 8s);
@@ -155,12 +157,41 @@ void life_story::lose_packets() {
     stall_streams(at, loss, 8s);
     cluster_.hosts().set_loss(at.index, 0, false);
     checks_.check_never_alone(at, since);
+    // The root of a sharded cluster needs its streams to change a view.
+    if (spell == 2 && !cluster_.checks_of_chains().empty()) return;
     // A restart ends the backoff of the nodes that were dropped.
-    if (spell == 2) return;
     for (machine& each : machines_) cluster_.kill(each, false);
     for (machine& each : machines_) cluster_.start(each);
     world_.run_for(3s);
   }
+  if (checks_.await_rest(replicas)) lose_streams();
+}
+
+/// No stream arrives any more. Either one host or the whole network also loses datagrams.
+void life_story::lose_streams() {
+  constexpr duration patience = 20s;  // for each drop
+  const machine* lossy = random_.chance(1, 2) ? &any_of(replicas_of(cluster_.checks())) : nullptr;
+  for (machine& each : machines_) {
+    if (random_.chance(2, 3)) add(each);
+  }
+  if (!checks_.await_service("N4", 30s)) return;
+  const std::vector<std::uint64_t> since = checks_.epochs();
+  const link_faults shared{.loss = lossy != nullptr ? 0 : static_cast<std::uint32_t>(random_.below(50))};
+  for (const machine& from : machines_) {
+    for (const machine& to : machines_) {
+      if (&from == &to) continue;
+      cluster_.hosts().set_faults(from.index, to.index, shared);
+      cluster_.hosts().stall(from.index, to.index, 2 * patience);
+    }
+  }
+  if (lossy != nullptr)
+    cluster_.hosts().set_loss(lossy->index, static_cast<std::uint32_t>(random_.between(100, 300)),
+                              random_.chance(1, 2));
+  for (const std::size_t left : {2U, 1U}) {
+    checks_.await("N8", patience,
+                  [&] { return replicas_of(cluster_.checks()).size() <= left ? "" : "no replica is dropped"; });
+  }
+  if (lossy != nullptr) checks_.check_never_alone(*lossy, since);
 }
 
 /// A lost segment stalls its stream for 200 ms, and each lost retransmission doubles that.
@@ -168,7 +199,8 @@ void life_story::stall_streams(const machine& at, std::uint32_t loss, duration l
   std::vector<time_point> stalled_until(machines_.size());
   for (const time_point end = world_.now() + length; world_.now() < end; world_.run_for(50ms)) {
     for (const machine& from : machines_) {
-      if (&from == &at || world_.now() <= stalled_until[from.index] || !random_.chance(loss, 1000)) continue;
+      if (&from == &at || !from.is_in_service) continue;
+      if (world_.now() <= stalled_until[from.index] || !random_.chance(loss, 1000)) continue;
       duration stall = 200ms;
       while (world_.now() + stall < end && random_.chance(loss, 1000)) stall = 2 * stall + 200ms;
       stalled_until[from.index] = world_.now() + stall;

@@ -40,6 +40,7 @@ public:
 private:
   void replace_hosts();
   void lose_packets();
+  void lose_streams();
   void stall_streams(const machine& at, std::uint32_t loss, duration length);
   void crash_repeatedly();
   void upgrade();
