@@ -114,17 +114,22 @@ mutant_seeds_max=12000
 simulator=tests/sim/command/artillery_simulator
 simulator_with_knobs=tests/sim/command/artillery_mutants
 
+# finds_mutant <simulator> <mutant of the world operations> <seed>
+finds_mutant() {
+  [[ "$("$1" operations --mutant "$2" --seed "$3")" != *" is broken: "* ]] || return 0
+  echo "seed $3 no longer finds $2. Look for another: ./dev sim mutants operations --mutant $2 --record"
+  return 1
+}
+
 check_seeds() {
-  local kind mutant seed status=0
+  local kind status=0
   ./dev build quick artillery_simulator artillery_mutants
   for kind in "${sim_kinds[@]}"; do "build/quick/$simulator" "$kind" --first 1 --seeds $((fixed_seeds[$kind] / 10)) || status=1; done
   "build/quick/$simulator_with_knobs" operations --seeds 30 || status=1
   "build/quick/$simulator_with_knobs" expected || status=1
-  while read -r mutant seed; do
-    [[ "$("build/quick/$simulator_with_knobs" operations --mutant "$mutant" --seed "$seed")" != *" is broken: "* ]] || continue
-    echo "seed $seed no longer finds $mutant. Look for another: ./dev sim mutants operations --mutant $mutant --record"
-    status=1
-  done < <(grep -v '^#' tests/sim/corpus/operations.mutants.txt)
+  export -f finds_mutant
+  grep -v '^#' tests/sim/corpus/operations.mutants.txt |
+    xargs -P "$job_count" -L 1 bash -c 'finds_mutant "$@"' - "build/quick/$simulator_with_knobs" || status=1
   return "$status"
 }
 

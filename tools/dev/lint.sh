@@ -63,7 +63,7 @@ lint_cpp() {
 }
 
 command_lint() {
-  local base="${ARTILLERY_LINT_BASE:-}" failed=''
+  local base="${ARTILLERY_LINT_BASE:-}"
   if [[ "${1:-}" == --base ]]; then
     base="${2:-}"
     git cat-file -e "$base^{commit}" 2>/dev/null || wrong_use "--base takes a commit, not '$base'"
@@ -75,7 +75,11 @@ command_lint() {
   # A new or shallow repository has no such commit; then the oldest one that it has.
   [[ -n "$base" ]] || base="$(git rev-list --max-parents=0 HEAD | tail -n 1)"
   need "$packages_script_lint"
-  tools/dev/lint-scripts || failed=yes
-  lint_cpp "$base"
-  [[ -z "$failed" ]] || fail "flake8, mypy or shellcheck found something; see above"
+  # These tools use one core each, and clang-tidy often has few units.
+  tools/dev/lint-scripts &
+  local scripts=$! status=0
+  lint_cpp "$base" &
+  wait "$!" || status=$?
+  wait "$scripts" || fail "flake8, mypy or shellcheck found something; see above"
+  return "$status"
 }

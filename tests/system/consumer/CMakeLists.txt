@@ -82,11 +82,17 @@ endif()
 
 # Programs that compiled against a released commit must always compile.
 file(GLOB released RELATIVE "${PROJECT_SOURCE_DIR}/tests/system/released" "${PROJECT_SOURCE_DIR}/tests/system/released/*/CMakeLists.txt")
+set(variables "CMAKE_PREFIX_PATH=${prefix}")
+# The projects above use the default linker, which minds the order of the libraries.
+if(ARTILLERY_LINKS_WITH_MOLD)
+  list(APPEND variables CMAKE_EXE_LINKER_FLAGS=-fuse-ld=mold)
+endif()
 foreach(commit IN LISTS released)
   get_filename_component(commit "${commit}" DIRECTORY)
-  consumer_test("programs of ${commit}" "../released/${commit}" "released_${commit}" "CMAKE_PREFIX_PATH=${prefix}")
+  consumer_test("programs of ${commit}" "../released/${commit}" "released_${commit}" ${variables})
   # The longest tests start first.
   set_tests_properties("consumer: programs of ${commit}" PROPERTIES TIMEOUT 1200 COST 100)
 endforeach()
-# Each of these has a successor among the programs of 054ca21f.
-set_property(TEST "consumer: programs of 27cdf93" APPEND PROPERTY LABELS long)
+# Each program of 27cdf93 has a successor among those of 054ca21f, and most of these have one in a later release.
+set_property(TEST "consumer: programs of 27cdf93" "consumer: programs of 054ca21f" APPEND PROPERTY LABELS long)
+consumer_test("some programs of 054ca21f" ../released/054ca21f released_sample ${variables} SAMPLE=ON)

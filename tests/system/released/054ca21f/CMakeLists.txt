@@ -5,9 +5,12 @@ enable_testing()
 find_package(artillery REQUIRED COMPONENTS artillery OPTIONAL_COMPONENTS c discovery_dht rocksdb_store)
 find_package(nlohmann_json REQUIRED)
 
+option(SAMPLE "Build only a program for each module, and those that read stored data" OFF)
+set(sample discover find_members kv simulate uses_artillery rocksdb_rows store)
+
 # released_program(<name> <source> <library> [<argument>...])
 function(released_program name source library)
-  if(NOT TARGET artillery::${library})
+  if(NOT TARGET artillery::${library} OR (SAMPLE AND NOT name IN_LIST sample))
     return()
   endif()
   add_executable(${name} programs/${source})
@@ -25,7 +28,7 @@ foreach(component IN ITEMS artillery base discovery discovery_dht membership nod
 endforeach()
 
 find_library(lmdb lmdb)
-if(lmdb)
+if(lmdb AND NOT SAMPLE)
   released_program(lmdb_engine lmdb_engine.cpp node "${CMAKE_CURRENT_BINARY_DIR}/lmdb")
   target_link_libraries(lmdb_engine PRIVATE "${lmdb}")
 endif()
