@@ -208,7 +208,8 @@ void applier::note_verdict(std::uint64_t index, local_log& log) {
       "after entry " + std::to_string(index) +
       ", this state machine differs from that of most replicas, so this node serves nothing. Nothing was deleted. "
       "Check its data and its disk, that apply is deterministic, and that a changed digest has a new digest_version. "
-      "Then start this node with an empty state machine: it loads a snapshot of another node. If you have corrected "
+      "Then start this node with an empty state machine: it loads a snapshot of another node. If it then differs "
+      "again, check the sender of that snapshot, which the log names. If you have corrected "
       "its state or its digest instead, stop it and remove the file 'chain/machine/diverged' in the node's directory";
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <string>
 #include <system_error>
 #include <utility>
 
@@ -31,6 +32,11 @@ void snapshot_download::flush(const snapshot_need& need, const machine_report& o
   if (of_.size == 0 || bytes_left() != 0) return request_pieces(need, own, peers, step);
   if (!writes_.empty()) return;
   log.change(disk::accept_received{});
+  // An operator needs the donor's name if this state turns out to be wrong.
+  if (const std::optional<member>& donor = choice_.donor()) {
+    step.out.report(log_level::info, "this node has received a snapshot of entry " + std::to_string(of_.at.index) +
+                                         " from " + to_string(donor->at));
+  }
   choice_.leave(true);  // if the state machine cannot load it, another node supplies the next one
   stop();
 }

@@ -58,7 +58,8 @@ bool follow_advice_of_logs(node_cluster& cluster, const std::vector<machine*>& m
   });
   std::set<std::uint64_t> differing_versions;
   for (const machine* each : copies) {
-    if (log_advises(each, "the wrong node")) differing_versions.insert(each->log.digest_version);
+    if (log_advises(each, "the wrong node") || log_advises(each, "check the sender"))
+      differing_versions.insert(each->log.digest_version);
   }
   bool has_acted = false;
   for (machine* each : machines) {
@@ -67,7 +68,7 @@ bool follow_advice_of_logs(node_cluster& cluster, const std::vector<machine*>& m
     const bool is_outvoted = log_advises(each, "machine/diverged");
     const bool is_unidentified = log_advises(each, "move the database away, and start");
     const bool is_refused = has_copy && log_status_at(each).state == replication::machine_state::failed;
-    // A wrong donor with another digest version reports nothing, but its receivers are refused.
+    // A wrong donor with another digest version reports nothing, but its receivers are refused or outvoted.
     const bool is_suspect = kept_flaw != UINT64_MAX && !differing_versions.empty() &&
                             !differing_versions.contains(each->log.digest_version) &&
                             log_status_at(each).state == replication::machine_state::complete;
