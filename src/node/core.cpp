@@ -312,9 +312,6 @@ void node_core::testify(node_step& step) {
   if (witnesses_.is_idle() && step.facts.replica.accused.empty()) return;
   const replication::replica_status& own = step.facts.replica;
   witness_step asked{settings_.id, step.now, {&own}};
-  // No single host decides whether a majority of the voters answers.
-  asked.lacks_authority =
-      own.lease_requested_at != time_point::min() && own.confirmed_until() <= step.now - own.view.lease;
   for (const replication::member& each : own.view.voters) {
     const node_id& who = each.id.node;
     if (!step.lives.is_own(who) && (step.lives.is_present(who) || step.lives.has_failed(who)))

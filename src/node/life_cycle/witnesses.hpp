@@ -22,8 +22,8 @@ struct witness_step {
   std::vector<const replication::replica_status*> replicas{};  ///< all of this node
   /// The other nodes that could testify, best first. It includes those that seem to have failed just now.
   std::vector<node_id> candidates{};
-  /// This node has not reached the authority for long, and no accuser can be the cause. It then learns no view, so it
-  /// serves no chain, whatever its replicas' roles are.
+  /// This node has not reached the placement table for long, and no accuser can be the cause. It then learns no view,
+  /// so it serves no chain, whatever its replicas' roles are.
   bool lacks_authority = false;
 
   /// `witnesses::on_answers` must follow.
