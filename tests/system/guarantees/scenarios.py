@@ -10,7 +10,7 @@ from hosts import Host
 SCENARIOS = {}
 NODE_IS_MISSING = ("copies_missing", "nodes_absent", "too_few_nodes")
 SMALL_DISK_MIB = 200
-# These need an operator. In all others, no node may log an error.
+# These need an operator, or lose a majority. In all others, no node may log an error.
 DISASTERS = {"all-crash", "memory-runs-out", "disk-damaged",
              "majority-lost", "majority-returns", "table-lost", "first-node-reimaged", "slow-retirement"}
 

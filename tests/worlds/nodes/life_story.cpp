@@ -184,9 +184,10 @@ void life_story::lose_streams() {
       cluster_.hosts().stall(from.index, to.index, 2 * patience);
     }
   }
-  if (lossy != nullptr)
-    cluster_.hosts().set_loss(lossy->index, static_cast<std::uint32_t>(random_.between(100, 300)),
-                              random_.chance(1, 2));
+  if (lossy != nullptr) {
+    const bool only_inbound = random_.chance(1, 2);
+    cluster_.hosts().set_loss(lossy->index, static_cast<std::uint32_t>(random_.between(100, 300)), only_inbound);
+  }
   for (const std::size_t left : {2U, 1U}) {
     checks_.await("N8", patience,
                   [&] { return replicas_of(cluster_.checks()).size() <= left ? "" : "no replica is dropped"; });
