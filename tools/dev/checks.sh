@@ -9,6 +9,7 @@ check_parts=(
   "seeds          the first tenth of the simulator's fixed seeds, a short run of the generator, its expected failures and its mutants"
   "format         ./dev format --check"
   "lint           ./dev lint"
+  "compile-alone  every source compiles without a unity build; lint tries only those that changed"
   "sanitizers     the short form of asan and tsan: the decoders, and whole nodes that start, work and end"
   "node-mutants   the short form of mutants: those of whole nodes, many chains and shared state"
   "guarantees     every fault scenario in every configuration, with real processes"
@@ -44,6 +45,7 @@ check_system() { ./dev test --tier system; }
 check_asan() { ./dev test asan --tier fast; }
 check_tsan() { ./dev test tsan; }
 check_format() { ./dev format --check; }
+check_compile_alone() { compile_alone; }
 check_upgrades() { ./dev test release --tier long -L upgrade; }
 check_split() { ./dev endurance split; }
 check_failovers() { ./dev endurance model failovers 100; }

@@ -33,6 +33,12 @@ changed_code() {
   git ls-files --others --exclude-standard -- '*.cpp' '*.hpp'
 }
 
+# compile_alone [source…]: the default is all sources.
+compile_alone() {
+  configure dev
+  tools/dev/compile-alone.py --jobs "$job_count" build/dev "$@"
+}
+
 # lint_cpp <commit>: the C++ files that changed since that commit.
 lint_cpp() {
   local base="$1" files=() sources=() units=() unit
@@ -44,6 +50,7 @@ lint_cpp() {
     return
   fi
   mapfile -t sources < <(lint_sources "${files[@]}")
+  ((${#sources[@]} == 0)) || compile_alone "${sources[@]}"
   local list
   list="$(printf ";$root/%s" "${sources[@]}")"
   configure lint "-DARTILLERY_LINT_SOURCES=${list:1}"

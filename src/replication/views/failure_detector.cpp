@@ -6,6 +6,7 @@
 #include "base/deadline.hpp"
 #include "replication/chain/space_policy.hpp"
 #include "replication/store/engine_buffer.hpp"
+#include "replication/views/next_view.hpp"
 
 namespace artillery::replication {
 
