@@ -43,7 +43,8 @@ artillery_mutated(chains chains)
 target_link_libraries(artillery_mutated_chains PUBLIC artillery_mutated_nodes)
 
 # Only the cores of a node and of many chains, which build in a fraction of the time. In a program that links the plain
-# worlds, these objects take the place of the plain cores.
+# worlds, these objects take the place of the plain cores. mold may still load a plain core for a template of the
+# standard library, and then takes the first definition.
 foreach(core IN ITEMS node chains)
   get_target_property(sources artillery_${core} ARTILLERY_CORE_SOURCES)
   list(TRANSFORM sources PREPEND "${PROJECT_SOURCE_DIR}/src/${core}/")
@@ -51,6 +52,7 @@ foreach(core IN ITEMS node chains)
   target_compile_definitions(artillery_mutated_${core}_core PUBLIC ARTILLERY_MUTANTS)
   target_include_directories(artillery_mutated_${core}_core PRIVATE "${PROJECT_SOURCE_DIR}/src")
   target_link_libraries(artillery_mutated_${core}_core PRIVATE artillery_${core} artillery_warnings cereal::cereal)
+  target_link_options(artillery_mutated_${core}_core INTERFACE LINKER:--allow-multiple-definition)
   set_target_properties(artillery_mutated_${core}_core PROPERTIES UNITY_BUILD ${ARTILLERY_UNITY} CXX_EXTENSIONS OFF)
 endforeach()
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "artillery/replication/client_session.hpp"
+#include "artillery/replication/object_operations.hpp"
 #include "replication/client/io/composed.hpp"
 #include "replication/model/session_keeper.hpp"
 
