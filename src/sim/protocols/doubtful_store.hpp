@@ -10,6 +10,7 @@
 
 #include "artillery/clock.hpp"
 #include "base/random.hpp"
+#include "replication/core_effects.hpp"
 #include "replication/store/guarded_store.hpp"
 #include "sim/protocols/chain_store.hpp"
 
