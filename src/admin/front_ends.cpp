@@ -129,6 +129,8 @@ void front_ends::note_leaving(bool is_leaving) {
 }
 
 void front_ends::note_going(const std::string& lack) {
+  // After a signal, nobody awaits the text.
+  if (!lack.empty()) log_(log_level::warning, "admin", "without this node, " + lack);
   lack_ = lack;
   for (const auto& each : std::exchange(awaiting_going_, {})) each(lack);
 }
