@@ -32,8 +32,9 @@ std::string misspelled_zone(const membership::tag_map& tags) {
   const auto zone = tags.find(std::string{zone_key});
   if (zone != tags.end()) {
     const std::string& name = zone->second;
+    if (name.empty()) return "the tag 'zone' is empty, so this node has no zone. Give it a value, or remove it";
     if (name.contains('=')) return "the tag 'zone' has another tag in its value. Give each tag separately";
-    const bool has_blank_end = !name.empty() && (blanks.contains(name.front()) || blanks.contains(name.back()));
+    const bool has_blank_end = blanks.contains(name.front()) || blanks.contains(name.back());
     return has_blank_end ? "the value of the tag 'zone' begins or ends with a space, which counts. Remove it" : "";
   }
   const bool is_meant = std::ranges::any_of(

@@ -146,7 +146,7 @@ TEST_CASE("a near miss of the tag zone gets a warning", "[node][config]") {
   using artillery::detail::misspelled_zone;
   using tag = std::pair<const std::string, std::string>;
   for (const tag& each : {tag{"Zone", "a"}, tag{"zone ", " a"}, tag{"zone", "a,rack=1"}, tag{"zone", " a"},
-                          tag{"rack", "1,zone=a"}, tag{"rack", "1 Zone = a"}}) {
+                          tag{"rack", "1,zone=a"}, tag{"rack", "1 Zone = a"}, tag{"zone", ""}}) {
     CAPTURE(each.first, each.second);
     CHECK_THAT(misspelled_zone({each}), Catch::Contains("zone"));
   }

@@ -245,6 +245,7 @@ TEST_CASE("tags can be changed, and members are filtered by tag, name and state"
   CHECK(large.code == 1);
   CHECK_THAT(large.err, Catch::Contains("the tags have 311 bytes; at most"));
   CHECK(tags_of(agent.command({"tags", "-o", "json"})) == json{{"role", "db"}});
+  CHECK_THAT(agent.command({"tags", "Zone=eu"}).err, Catch::Contains("warning: this node has no zone"));
 }
 
 TEST_CASE("join accepts a host name and merges the two agents into one cluster", "[tool][agent]") {

@@ -8,6 +8,7 @@
 #include "agent/configuration.hpp"
 #include "config/agent_file.hpp"
 #include "control/reply.hpp"
+#include "node/zone_tag.hpp"
 
 namespace tool::agent {
 
@@ -103,11 +104,12 @@ nlohmann::json reloader::apply(const agent_options& fresh) {
 
   const std::string file = std::filesystem::absolute(fresh.config.path).string();
   const setting_names overridden{fresh.config.overridden.begin(), fresh.config.overridden.end()};
+  const std::string doubt = artillery::detail::misspelled_zone(tags_.current());
   const std::string explanation =
       "read " + file + (applied.empty() && needs_restart.empty() ? ". No changes" : "") + listed("Applied", applied) +
       listed("Needs a restart", needs_restart) +
       (has_all(needs_restart, {"seed"}) ? " (the agent keeps removed seeds until then)" : "") +
-      listed("Overridden by the command line", overridden);
+      listed("Overridden by the command line", overridden) + (doubt.empty() ? "" : ". Warning: " + doubt);
   return {{"ok", true},
           {"file", file},
           {"applied", applied},

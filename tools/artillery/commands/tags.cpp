@@ -4,6 +4,7 @@
 #include "command_line/program.hpp"
 #include "command_line/shared_options.hpp"
 #include "control/client.hpp"
+#include "node/zone_tag.hpp"
 #include "output/print.hpp"
 #include "output/table.hpp"
 
@@ -28,7 +29,11 @@ exit_code run_tags(const tags_options& options) {
       client.request({{"op", "tags"}, {"set", std::move(set)}, {"remove", options.removed}}, options.common.timeout);
   const json tags = reply.head.value("tags", json::object());
   output::table table{{"KEY", "VALUE"}};
-  for (const auto& [key, value] : tags.items()) table.add({key, bytes_from_json(value).value_or("")});
+  artillery::membership::tag_map all;
+  for (const auto& [key, value] : tags.items()) all.emplace(key, bytes_from_json(value).value_or(""));
+  for (const auto& [key, value] : all) table.add({key, value});
+  if (const std::string doubt = artillery::detail::misspelled_zone(all); !doubt.empty())
+    output::print_message("warning: " + doubt);
   output::print(options.common.format, {{"tags", tags}}, table.text());
   return exit_code::done;
 }
