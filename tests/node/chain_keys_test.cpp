@@ -128,6 +128,12 @@ TEST_CASE("a new chain is not suggested while the missing voters may only lack a
                Contains("the node at 10.0.0.2 uses the key 11, which this node does not have") &&
                    Contains("c (00000000) has left or failed: restart") && !Contains("--force"));
   }
+  SECTION("such messages may come from another cluster on their hosts") {
+    const auto lives = seen_by(1, {keyed(1, {new_key}), keyed(2, {new_key}, failed), keyed(3, {new_key}, failed)},
+                               {{host(2, 0), old_key}, {host(3, 0), old_key}});
+    CHECK_THAT(explain_lost_majority(chain, lives, true),
+               Contains("If they are another cluster, start b (00000000) and c (00000000) again"));
+  }
   SECTION("nothing is known of their keys") {
     const auto lives = seen_by(1, {keyed(1, {new_key}), keyed(2, {new_key}, failed), keyed(3, {new_key}, failed)});
     CHECK_THAT(explain_lost_majority(chain, lives, true),

@@ -152,10 +152,10 @@ std::string explain_missing_voters(const node_step& step) {
   const std::string needs =
       "this node belongs to a chain that needs " +
       (all == 0 ? "a majority of its" : std::to_string(majority) + " of its " + std::to_string(all)) + " voters";
-  if (const std::string refusals = explain_refusals({}, step.lives); !refusals.empty())
+  const std::string absent = all == 0 ? "the voters" : step.lives.names_of(missing);
+  if (const std::string refusals = explain_absence_by_keys({}, step.lives, absent); !refusals.empty())
     return needs + ". But " + refusals;
-  return needs + ". Start " + (all == 0 ? "them" : step.lives.names_of(missing)) + " again, with the same directories" +
-         last_resort(step);
+  return needs + ". Start " + (all == 0 ? "them" : absent) + " again, with the same directories" + last_resort(step);
 }
 
 std::string explain_silent_voters(const node_step& step) {
@@ -193,8 +193,8 @@ std::string explain_lost_data(const lost_copies& lost, const std::string& copies
                          : "the chain's data is lost: no node that held a complete copy still has it";
   if (!lost.restarted.empty()) text += "; restarted: " + lives.names_of(lost.restarted);
   if (!away.empty()) text += "; not available: " + lives.names_of(away);
-  if (const std::string refusals = explain_refusals(chain, lives); !away.empty() && !refusals.empty())
-    return text + ". But " + refusals;
+  const std::string refusals = explain_absence_by_keys(chain, lives, lives.names_of(away));
+  if (!away.empty() && !refusals.empty()) return text + ". But " + refusals;
   if (!away.empty())
     text += is_on_disk ? " (start it again with its directory, wait while it reads that, or reconnect it)"
                        : " (reconnect any that still runs)";

@@ -33,6 +33,15 @@ std::vector<node_id> voters_away(const replication::view& chain, const chain_liv
   return away;
 }
 
+/// Covers the absent voters that `voters_away` leaves out.
+std::string explain_refused_voters(const replication::view& chain, const chain_lives& lives) {
+  std::vector<node_id> refused;
+  for (const replication::member& each : chain.voters) {
+    if (!lives.is_present(each.id.node) && is_refused(each, lives)) refused.push_back(each.id.node);
+  }
+  return explain_absence_by_keys(chain, lives, lives.names_of(refused));
+}
+
 std::vector<node_id> gone_of(const std::vector<replication::member>& all, const chain_lives& lives,
                              bool counts_unseen) {
   std::vector<node_id> gone;
@@ -85,7 +94,7 @@ std::string unanswered_without_majority(const replication::view& chain, const ch
 std::string describe_lost_votes(const replication::view& chain, const chain_lives& lives) {
   const bool is_complete = std::all_of(chain.voters.begin(), chain.voters.end(),
                                        [&](const auto& each) { return lives.is_present(each.id.node); });
-  const std::string refusals = is_complete ? std::string{} : explain_refusals(chain, lives);
+  const std::string refusals = is_complete ? std::string{} : explain_refused_voters(chain, lives);
   return (refusals.empty() ? "" : "; " + refusals) + describe_failed_voters(chain, lives);
 }
 
@@ -110,7 +119,7 @@ std::string explain_lost_majority(const replication::view& chain, const chain_li
       explain_refusals(chain, lives).empty())
     return "the only node with the data, " + lives.names_of(gone) +
            ", is not available: start it again, or check the network";
-  if (const std::string refusals = explain_refusals(chain, lives); !refusals.empty())
+  if (const std::string refusals = explain_refused_voters(chain, lives); !refusals.empty())
     return "this node reaches no majority of the chain's voters, so " + unanswered + " here: " + refusals +
            describe_failed_voters(chain, lives);
   if (chain.chain == replication::root_chain)

@@ -103,6 +103,15 @@ std::string explain_refusals(const replication::view& chain, const chain_lives& 
   return missing && missing->is_apart ? explain(*missing, lives) : explain_strangers(lives);
 }
 
+std::string explain_absence_by_keys(const replication::view& chain, const chain_lives& lives,
+                                    const std::string& absent) {
+  if (const auto missing = find_missing_key(chain, lives); missing && missing->is_apart)
+    return explain(*missing, lives);
+  const std::string strangers = explain_strangers(lives);
+  if (strangers.empty() || absent.empty()) return strangers;
+  return strangers + ". If they are another cluster, start " + absent + " again, with the same directories";
+}
+
 bool has_nodes_apart(const replication::view& chain, const chain_lives& lives) {
   std::vector<keyed> nodes = lives.keyed_nodes();
   std::erase_if(nodes, [&](const keyed& one) {

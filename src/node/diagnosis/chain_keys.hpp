@@ -31,6 +31,10 @@ struct missing_key {
 /// The same, but only if nodes refuse each other's messages. If this is not known of any member, names the addresses
 /// from which messages under other keys arrive.
 [[nodiscard]] std::string explain_refusals(const replication::view& chain, const chain_lives& lives);
+/// The same, as the cause for which nodes are absent. Messages under other keys may come from another cluster, even at
+/// the same addresses, so the advice for that case follows. `absent` names those that the caller does not.
+[[nodiscard]] std::string explain_absence_by_keys(const replication::view& chain, const chain_lives& lives,
+                                                  const std::string& absent);
 
 /// Names the present nodes of the chain that would start again without the keys of the others. Empty if there are none.
 [[nodiscard]] std::string explain_lost_at_restart(const replication::view& chain, const chain_lives& lives);

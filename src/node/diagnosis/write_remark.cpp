@@ -115,7 +115,7 @@ std::optional<finding> why_no_writes(const write_facts& facts, const chain_lives
   const auto refuses = [&lives](const replication::member& each) { return is_refused(each, lives); };
   if ((writes.is_stopped || has_lasted(facts.client.cut_off_since, facts.now)) &&
       std::ranges::any_of(facts.chain.replicas, refuses)) {
-    if (std::string why = explain_refusals(facts.chain, lives); !why.empty())
+    if (std::string why = explain_absence_by_keys(facts.chain, lives, lives.names_of(writes.missing)); !why.empty())
       return blame(finding_code::key_mismatch, std::move(why));
   }
   if (writes.missing.empty()) writes.slowness = explain_slow_writes(facts.node, facts.chain, lives);

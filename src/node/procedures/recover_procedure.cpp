@@ -102,6 +102,10 @@ recovery_kind needed_step(const peer_reports& reports, const node_step& step, co
   return parts.successor.stopped_nodes().empty() ? recovery_kind::none : recovery_kind::keep;
 }
 
+constexpr std::string_view other_keys_caveat =
+    " But nodes with other keys are running, so this would be refused. If they are another cluster, add "
+    "--other-clusters (in a program: ignores_other_keys).";
+
 std::string describe_step(recovery_kind kind, const node_step& step, const recovery_parts& parts) {
   if (kind == recovery_kind::keep)
     return "The chain of this node stays. " + step.lives.names_of(parts.successor.stopped_nodes()) +
@@ -263,8 +267,10 @@ std::optional<call_result> recover_procedure::advance(recovery& one, node_step& 
   one.awaited = silent_hosts(*peers, step);
   if (!one.awaited.empty() && report.kind != recovery_kind::keep && !is_in_use) return std::nullopt;
   report.explanation = describe_step(report.kind, step, parts);
-  if (!one.asked.how.is_confirmed) return call_result{.recovery = std::move(report)};
-  return take_step(one, std::move(report), step, parts);
+  if (one.asked.how.is_confirmed) return take_step(one, std::move(report), step, parts);
+  if (report.kind != recovery_kind::keep && !one.asked.how.ignores_other_keys && !step.lives.key_mismatches().empty())
+    report.explanation += other_keys_caveat;
+  return call_result{.recovery = std::move(report)};
 }
 
 std::optional<call_result> recover_procedure::take_step(recovery& one, recovery_report report, node_step& step,
