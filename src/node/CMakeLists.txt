@@ -18,7 +18,8 @@ set(core_sources chain_lives.cpp chain_tags.cpp core.cpp keys_tag.cpp module_con
   procedures/drain_procedure.cpp life_cycle/copy_policy.cpp life_cycle/peer_report.cpp life_cycle/witnesses.cpp
   life_cycle/accusation.cpp life_cycle/leave_rule.cpp life_cycle/restart_rule.cpp procedures/operator_sequence.cpp procedures/restart_check.cpp procedures/stand_in_search.cpp
   leave/leave_evidence.cpp leave/leave_messages.cpp leave/leave_procedure.cpp leave/leave_texts.cpp leave/withdrawal.cpp
-  survey/own_report.cpp survey/peer_survey.cpp survey/report_checks.cpp survey/survey_rounds.cpp)
+  survey/own_report.cpp survey/peer_survey.cpp survey/report_checks.cpp survey/survey_rounds.cpp
+  survey/voter_links.cpp)
 set(io_sources io/action_runner.cpp io/calls.cpp io/node.cpp io/node_directory.cpp
   io/node_driver.cpp io/node_life.cpp io/node_modules.cpp io/offline_backup.cpp io/part_configs.cpp io/replicated_log.cpp
   io/directory_layout.cpp io/restore_backup.cpp io/restored_data.cpp io/clone_guard.cpp io/seeds.cpp io/start_check.cpp)

@@ -130,6 +130,7 @@ void node_core::on_reply(node_reply reply) {
     case ticket::owner::succession: return succession_.on_reply(reply);
     case ticket::owner::recover: return recover_.on_reply(reply);
     case ticket::owner::witnesses: return witnesses_.on_answers(reply.of.number, reply.error, reply.answers);
+    case ticket::owner::links: return links_.on_reply(std::move(reply));
     case ticket::owner::peers: return peers_.on_reply(std::move(reply));
   }
 }
@@ -205,12 +206,14 @@ void node_core::cancel(call_id call) {
 
 void node_core::check_stop(call_id call, duration timeout) {
   has_shards() ? sequence_.check_stop(call, timeout) : stop_check_.begin(call, timeout);
+  links_.begin();
   needs_update_ = true;
 }
 
 void node_core::survey(call_id call) {
   survey_.begin(call);
   remote_.begin();
+  links_.begin();
   needs_update_ = true;
 }
 
@@ -246,6 +249,7 @@ void node_core::update(node_facts facts, node_output& out) {
   report_.size = step.known_size;
   report_.pending = step.pending;
   report_.is_going = leave_.is_going();
+  report_.cut_links = links_.cut();
   report_.leaving = others_leaving_;
   if (leave_.is_requested()) report_.leaving.insert(settings_.id);
   if (!stop_check_.is_idle()) check_stops(step);
@@ -286,7 +290,7 @@ void node_core::check_stops(node_step& step) {
   known.replicas.clear();
   known.remote.clear();
   step.facts.chains = {};
-  stop_check_.update(step, status_of(settings_, known, step.facts).stop_remark);
+  stop_check_.update(step, status_of(settings_, known, step.facts).stop_remark, links_.is_open());
 }
 
 void node_core::recover_chain(node_step& step) {
@@ -394,7 +398,8 @@ void node_core::answer_queries(node_step& step) {
 void node_core::diagnose(node_step& step) {
   twins_.update(step);
   remote_.update(step);
-  survey_.update(step, remote_.is_open());
+  links_.update(step);
+  survey_.update(step, remote_.is_open() || links_.is_open());
   if (!settings_.has_own_chain) {
     const std::optional<chain_conflict>& twin = twins_.conflict();
     if (twin && report_.remark.empty()) step.log(log_level::error, twin->explanation);

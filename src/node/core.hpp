@@ -33,6 +33,7 @@
 #include "node/procedures/stop_check.hpp"
 #include "node/procedures/succession.hpp"
 #include "node/procedures/voter_keeper.hpp"
+#include "node/survey/voter_links.hpp"
 
 namespace artillery::detail {
 
@@ -131,6 +132,7 @@ private:
   operator_sequence sequence_;
   replica_survey survey_;
   finding_survey remote_;
+  voter_links links_;
   twin_watch twins_;
   diagnosis diagnosis_;
 

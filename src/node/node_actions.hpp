@@ -38,6 +38,7 @@ struct ticket {
     succession,
     recover,
     witnesses,
+    links,
     peers
   };
   /// The questions of `peer_survey`.

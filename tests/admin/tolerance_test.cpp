@@ -40,6 +40,10 @@ TEST_CASE("a chain tolerates as many failures as leave a majority and enough rep
   strict.replicas_min = 4;
   CHECK(failures_tolerated(strict) == 1);
   CHECK(failures_tolerated({}) == 0);
+  cluster_state apart = chain_of(3, 3);
+  apart.health.findings.push_back(
+      {.code = artillery::finding_code::stop_unsafe, .severity = artillery::finding_severity::warning});
+  CHECK(failures_tolerated(apart) == 0);
 }
 
 TEST_CASE("a node that is suspected, silent or broken counts as a failure", "[admin][status]") {

@@ -514,6 +514,11 @@ TEST_CASE("a missing copy is reported with the node that had it", "[health]") {
   const health_report health = node.health();
   REQUIRE(health.find(copies_missing) != nullptr);
   CHECK_THAT(health.find(copies_missing)->remedy, Catch::StartsWith("Start db-c"));
+
+  node.facts.drained = {{0, 3}};
+  const health_report drained = node.health();
+  REQUIRE(drained.find(copies_missing) != nullptr);
+  CHECK(drained.find(copies_missing)->remedy == "Start a new node");
 }
 
 TEST_CASE("the advice for a lost root is a rebuild, and no restart", "[health]") {

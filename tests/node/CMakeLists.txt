@@ -1,7 +1,7 @@
 artillery_test(node_tests
   SOURCES chain_bootstrap_orders_test.cpp chain_bootstrap_test.cpp chain_founders_test.cpp chain_keys_test.cpp chain_lives_test.cpp chain_tags_test.cpp config_test.cpp
     other_settings_test.cpp peer_survey_test.cpp voter_keeper_test.cpp resize_test.cpp
-    loss_recovery_test.cpp keys_tag_test.cpp life_cycle_test.cpp log_copies_test.cpp node_directory_test.cpp replica_survey_test.cpp write_remark_test.cpp chain_backup_test.cpp
+    loss_recovery_test.cpp keys_tag_test.cpp life_cycle_test.cpp log_copies_test.cpp node_directory_test.cpp replica_survey_test.cpp voter_links_test.cpp write_remark_test.cpp chain_backup_test.cpp
     original_probe_test.cpp returning_node_test.cpp
   LINKS node)
 target_compile_definitions(node_tests PRIVATE RELEASED_DATA="${PROJECT_SOURCE_DIR}/tests/system/released")

@@ -153,6 +153,29 @@ TEST_CASE("the status shows an outage of several shards once, and a dead node be
   CHECK_THAT(tool::status_text(status), Contains("Start db-b again"));
 }
 
+TEST_CASE("the status names other keys once if they are the cause of an outage", "[tool][status]") {
+  json status = healthy_chain();
+  const std::string keys = "the node at 10.0.0.2 has no key";
+  add_finding(status, "key_mismatch", "warning", keys);
+  CHECK(occurrences(tool::status_text(status), keys) == 1);
+  add_finding(status, "no_majority", "critical", "no majority: " + keys)["stops_reads"] = true;
+  CHECK(occurrences(tool::status_text(status), keys) == 1);
+}
+
+TEST_CASE("the status names a cut link once, and no symptom that only another node has", "[tool][status]") {
+  json status = healthy_chain();
+  for (const std::string seconds : {"3", "4"}) {
+    const std::string cause = "db-b is admitted again in " + seconds + " s";
+    add_finding(status, "readmission_delayed", "warning", cause)["cause"] = cause;
+  }
+  CHECK(occurrences(tool::status_text(status), "is admitted") == 1);
+  add_finding(status, "messages_blocked", "warning", "at db-a: no reliable messages pass with db-b");
+  add_finding(status, "head_unreachable", "critical", "at db-b: this node reaches no head")["remote"] = true;
+  add_finding(status, "stop_unsafe", "warning", "the voters db-a and db-b do not reach each other");
+  CHECK_THAT(tool::status_text(status), Contains("strong reads  served") && Contains("do not reach each other") &&
+                                            !Contains("no reliable messages") && !Contains("is admitted"));
+}
+
 TEST_CASE("the status of an agent without findings shows its remarks", "[tool][status]") {
   json status = healthy_chain();
   for (const char* newer : {"findings", "ready", "peers", "failures_tolerated"}) status.erase(newer);
@@ -163,4 +186,7 @@ TEST_CASE("the status of an agent without findings shows its remarks", "[tool][s
                                                    "critical      the head does not answer\n"
                                                    "warning       a disk is slow\n\n") &&
                                             Contains("db-a (aaaaaaaa) → bbbbbbbb → cccccccc"));
+  status["write_remark"] = "";
+  status["chain"]["remark"] = "there are two chains, and each has data of its own";
+  CHECK_THAT(tool::status_text(status), StartsWith("writes        served\nstrong reads  served\ncritical      there"));
 }

@@ -53,11 +53,18 @@ std::size_t sound_voters(const cluster_state& state, const replication::view& ch
   }));
 }
 
+/// Voters that do not reach each other depend on a third one. Other reasons not to stop a node are only notices.
+bool has_voters_apart(const cluster_state& state) {
+  return std::ranges::any_of(state.health.findings, [](const finding& each) {
+    return each.code == finding_code::stop_unsafe && each.severity != finding_severity::notice;
+  });
+}
+
 }  // namespace
 
 std::size_t failures_tolerated(const cluster_state& state) {
   const std::vector<chains::chain_status>& shards = state.shards.chains;
-  if (!state.health.is_ready() || (!state.chain && shards.empty())) return 0;
+  if (!state.health.is_ready() || has_voters_apart(state) || (!state.chain && shards.empty())) return 0;
   std::size_t fewest = std::numeric_limits<std::size_t>::max();
   const auto limit = [&fewest](std::size_t sound, std::size_t needed) {
     fewest = std::min(fewest, sound - std::min(sound, needed));

@@ -203,6 +203,22 @@ void examine_voter_zones(const examined_node& node, const finding_sink& found) {
             "unless `replace_voters` is off (--no-replace-voters) or the last resize has named their nodes to keep");
 }
 
+/// Unlike the other reasons not to stop a node, this one does not end by itself. So it is a warning.
+void examine_voter_links(const examined_node& node, const finding_sink& found) {
+  const auto votes = [&node](const node_id& who) {
+    return node.lives.is_present(who) && lists_node(node.chain.voters, who);
+  };
+  const auto cut = std::ranges::find_if(node.report.cut_links,
+                                        [&votes](const auto& each) { return votes(each.first) && votes(each.second); });
+  if (cut == node.report.cut_links.end()) return;
+  found.add(finding_code::stop_unsafe,
+            "the voters " + node.lives.names_of({cut->first, cut->second}) +
+                " run, but do not reach each other, so the loss of another voter could stop " +
+                (node.settings.chains == 0 ? "the chain" : "all shards"),
+            "Repair the network between the two");
+  found.all.back().severity = finding_severity::warning;
+}
+
 void examine_voters(const examined_node& node, const finding_sink& found) {
   const chain_lives& lives = node.lives;
   found.about({}).add(finding_code::vote_in_memory, explain_votes_without_directory(node.chain, lives));
@@ -211,6 +227,7 @@ void examine_voters(const examined_node& node, const finding_sink& found) {
       found.add(finding_code::voters_unseen, "no majority of the chain's voters is available");
     return;
   }
+  examine_voter_links(node, found.about({}));
   examine_spare_voters(node, found);
   examine_voter_zones(node, found.about({}));
   for (const replication::member& each : node.chain.voters) {
@@ -222,7 +239,7 @@ void examine_voters(const examined_node& node, const finding_sink& found) {
   }
 }
 
-/// A node that has left is missed only if it still votes.
+/// A node that has left is missed only if it still votes. A drained one would get no copy.
 std::string advise_on_copies(const examined_node& node) {
   if (!node.chain.learners.empty()) return "Wait for the copy to " + node.lives.names_of(node_ids(node.chain.learners));
   std::vector<node_id> absent = node_ids(node.chain.voters);
@@ -230,7 +247,10 @@ std::string advise_on_copies(const examined_node& node) {
     if (!lists_node(node.chain.voters, each) && absent.size() < 2 * node_config::expect_max) absent.push_back(each);
   }
   std::erase_if(absent, [&](const node_id& each) { return node.lives.is_own(each) || node.lives.is_present(each); });
-  return absent.empty() ? "" : "Start " + node.lives.names_of(absent) + " again, or start a new node";
+  if (absent.empty()) return {};
+  const voter_roll roll{node.chain, node.facts, node.lives};
+  std::erase_if(absent, [&roll](const node_id& each) { return roll.is_dismissed(each); });
+  return absent.empty() ? "Start a new node" : "Start " + node.lives.names_of(absent) + " again, or start a new node";
 }
 
 void examine_copies(const examined_node& node, const finding_sink& found) {

@@ -4,6 +4,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "node/node_facts.hpp"
@@ -24,6 +25,7 @@ struct node_report {
   std::vector<std::string> pending{};  ///< see `node_step::pending`
   bool is_going = false;               ///< its leave no longer waits, so it gives up its replica and its vote
   std::set<node_id> leaving{};         ///< the nodes that are known to leave, including this one
+  std::set<std::pair<node_id, node_id>> cut_links{};  ///< see `voter_links`
 };
 
 /// Returns the view that `node::chain` returns.

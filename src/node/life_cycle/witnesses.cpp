@@ -16,7 +16,6 @@ namespace {
 /// `reserved_queries.hpp`.
 constexpr std::string_view witness_mark = "witness";
 // A question must fit into a datagram.
-constexpr std::size_t accused_max = 8;
 constexpr std::size_t witness_chains_max = 32;
 constexpr std::size_t witnesses_max = 3;
 /// A round takes at most twice the time of a probe, which is a sixteenth of the chain's lease within these bounds.
@@ -45,7 +44,7 @@ std::optional<witness_message> decode_witness_message(std::string_view text) {
   if (!text.starts_with(witness_mark)) return std::nullopt;
   reader in{as_bytes(text.substr(witness_mark.size()))};
   witness_message message;
-  message.nodes.resize(in.take_count(accused_max, sizeof(node_id)));
+  message.nodes.resize(in.take_count(witnesses::probed_max, sizeof(node_id)));
   for (node_id& each : message.nodes) each = in.take_node_id();
   message.chains.resize(in.take_count(witness_chains_max, 1));
   for (std::uint64_t& each : message.chains) each = in.take_varint();
@@ -71,6 +70,15 @@ accusation::answer meaning_of(std::string_view text, const node_id& sender, std:
 }
 
 }  // namespace
+
+bytes witnesses::question_about(std::vector<node_id> nodes, duration probe_time) {
+  return encode_witness_message({.nodes = std::move(nodes), .probe_time = probe_time});
+}
+
+std::optional<std::vector<node_id>> witnesses::reached_in(std::string_view answer) {
+  auto said = decode_witness_message(answer);
+  return said ? std::optional{std::move(said->nodes)} : std::nullopt;
+}
 
 bool witnesses::is_question(const membership::query& asked) noexcept {
   return asked.payload.text().starts_with(witness_mark);
@@ -162,7 +170,7 @@ void witnesses::ask(witness_step& step) {
     if (std::ranges::count(list, one) == 0) list.push_back(one);
   };
   for (auto& [about, one] : accusations_) {
-    if (question.nodes.size() == accused_max || question.chains.size() == witness_chains_max) break;
+    if (question.nodes.size() == probed_max || question.chains.size() == witness_chains_max) break;
     one.rounds.insert(round);
     add(question.chains, about.first);
     add(question.nodes, about.second);

@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -53,6 +54,14 @@ struct witness_step {
 /// The rule is suspended if there is no third node, or if only older releases answer.
 class witnesses {
 public:
+  /// Nodes in one question, which must fit into a datagram.
+  static constexpr std::size_t probed_max = 8;
+
+  /// Returns a question that asks a witness only to probe these nodes.
+  [[nodiscard]] static bytes question_about(std::vector<node_id> nodes, duration probe_time);
+  /// Returns the nodes that a witness has reached. No value if the answer is of an older release.
+  [[nodiscard]] static std::optional<std::vector<node_id>> reached_in(std::string_view answer);
+
   [[nodiscard]] static bool is_question(const membership::query& asked) noexcept;
   void on_question(const membership::query& asked);
   void on_answers(std::uint64_t number, std::error_code error,

@@ -40,21 +40,22 @@ std::string explain_unsafe_stop(peer_reports reports, const node_step& step) {
 
 }  // namespace
 
-void stop_check::update(node_step& step, const std::string& stop_remark) {
+void stop_check::update(node_step& step, const std::string& stop_remark, bool awaits_links) {
   for (check& each : std::exchange(checks_, {})) {
-    if (!advance(each, step, stop_remark)) checks_.push_back(std::move(each));
+    if (!advance(each, step, stop_remark, awaits_links)) checks_.push_back(std::move(each));
   }
 }
 
-bool stop_check::advance(check& one, node_step& step, const std::string& stop_remark) {
+bool stop_check::advance(check& one, node_step& step, const std::string& stop_remark, bool awaits_links) {
   call_result result{.call = one.call, .text = stop_remark};
   one.until = one.until.value_or(step.now + one.timeout);
   // A cluster that needs no chain has nobody to ask.
   if (stop_remark.empty() && step.newest_view().epoch != 0) {
     const std::vector<node_id> nodes = nodes_in_view(step.newest_view());
     if (auto ended = one.survey.poll(nodes, step)) one.latest = std::move(ended);
-    if ((!one.latest || !one.latest->silent.empty()) && !step.has_reached(*one.until)) return false;
+    if ((awaits_links || !one.latest || !one.latest->silent.empty()) && !step.has_reached(*one.until)) return false;
     result.text = explain_unsafe_stop((one.latest ? *one.latest : one.survey.so_far(nodes, step)).answered, step);
+    if (result.text.empty() && awaits_links) result.text = "the voters have not confirmed that they reach each other";
   }
   step.out.results.push_back(std::move(result));
   return true;

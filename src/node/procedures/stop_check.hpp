@@ -14,8 +14,8 @@ class stop_check {
 public:
   void begin(call_id call, duration timeout) { checks_.push_back({call, timeout}); }
   [[nodiscard]] bool is_idle() const noexcept { return checks_.empty(); }
-  /// `stop_remark`: as in the node's status.
-  void update(node_step& step, const std::string& stop_remark);
+  /// `stop_remark`: as in the node's status. `awaits_links`: it lacks the result of `voter_links` so far.
+  void update(node_step& step, const std::string& stop_remark, bool awaits_links = false);
 
 private:
   struct check {
@@ -27,7 +27,7 @@ private:
   };
 
   /// Returns true if the call was completed.
-  [[nodiscard]] static bool advance(check& one, node_step& step, const std::string& stop_remark);
+  [[nodiscard]] static bool advance(check& one, node_step& step, const std::string& stop_remark, bool awaits_links);
 
   std::vector<check> checks_;
 };

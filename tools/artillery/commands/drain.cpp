@@ -121,7 +121,7 @@ drain_progress wait_until_empty(control::client& agent, const std::string& id, c
 }
 
 std::string outcome_text(const drain_progress& now) {
-  if (!now.is_draining) return now.name + " is not drained\n";
+  if (!now.is_draining) return now.name + " is not drained, so it can get replicas\n";
   if (!now.is_finished()) return holding_text(now) + '\n';
   if (!now.votes && !now.holds_root) return now.name + " holds no replicas and no vote\n";
   const std::string text = now.name + " holds no data\n" + holding_text(now);

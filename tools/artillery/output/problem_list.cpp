@@ -35,7 +35,9 @@ std::vector<nlohmann::json> findings_of_old_agent(const nlohmann::json& status) 
   const std::string own = field_text(status.value("chain", none), "remark");
   const std::string outage = own.empty() ? field_text(status.value("chains", none), "remark") : own;
   const std::string writes = field_text(status, "write_remark");
-  add(outage, "critical", !writes.empty() || status.contains("chains"), true);
+  // Each of two chains serves, unless it has a fault of its own.
+  const bool serves = writes.empty() && outage.starts_with("there are two chains");
+  add(outage, "critical", !serves && (!writes.empty() || status.contains("chains")), !serves);
   if (outage.empty()) add(writes, "critical", true, false);
   add(field_text(status, "address_remark"), "warning", false, false);
   add(field_text(status, "leave_remark"), "warning", false, false);
@@ -64,10 +66,14 @@ bool explains(const nlohmann::json& cause, const nlohmann::json& symptom) {
   if (has_code(symptom, {"chain_stopped", "head_unreachable", "write_unanswered", "reads_unanswered", "voters_unseen"}))
     return stops_all || (has_code(cause, {"chain_unavailable"}) && cause.at("chain") == symptom.at("chain"));
   if (has_code(symptom, {"chain_unavailable"})) return stops_all;
+  if (has_code(symptom, {"key_mismatch"}))
+    return stops_all && field_text(cause, "text").contains(field_text(symptom, "text"));
   if (has_code(symptom, {"single_copy"})) return stops_all && cause.value("stops_writes", false);
   if (has_code(symptom, {"table_unavailable"})) return stops_all && has_code(cause, {"no_majority"});
   if (has_code(symptom, {"replica_slow"}))
     return has_code(cause, {"disk_blocked"}) && cause.at("node") == symptom.at("node");
+  // Only a cut link between two voters makes this code a warning.
+  if (has_code(cause, {"stop_unsafe"})) return has_code(symptom, {"messages_blocked", "readmission_delayed"});
   if (!has_code(symptom, {"copies_missing"})) return false;
   if (stops_all || has_code(cause, {"nodes_absent", "too_few_nodes"})) return true;
   // Without shards, it is the only finding that names an absent node.
@@ -88,6 +94,11 @@ std::string cause_key(const nlohmann::json& finding) {
   if (has_code(finding, {"private_chain", "table_refuses_writes", "table_unavailable", "chain_unavailable",
                          "too_few_replicas", "single_copy", "copies_missing"}))
     return code + (is_of_shard(finding) ? " of shards" : "");
+  // Agents up to 0.5 all report it, each with its own countdown.
+  if (has_code(finding, {"readmission_delayed"})) {
+    const std::string cause = field_text(finding, "cause");
+    return cause.substr(0, cause.rfind(" in "));
+  }
   if (has_code(finding, {"leaving"})) return field_text(finding, "cause");
   // All replicas of a node share its disk and its memory.
   if (has_code(finding, {"disk_blocked", "memory_full", "replica_slow", "replica_loading"}))

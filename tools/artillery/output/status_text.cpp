@@ -124,8 +124,11 @@ std::string served_unless_silent(const json& status) {
 /// While a chain has stopped, a read waits if its key has an uncommitted write, or if it needs a lease.
 std::string read_service(const json& status, const std::vector<json>& findings) {
   if (std::string outage = outage_text(status, findings, "stops_reads"); !outage.empty()) return outage;
-  const bool is_stopped = reports(findings, "chain_stopped") || reports(findings, "head_unreachable") ||
-                          reports(findings, "write_unanswered");
+  const bool is_stopped = std::ranges::any_of(findings, [](const json& each) {
+    const std::string code = field_text(each, "code");
+    return code == "chain_stopped" || code == "write_unanswered" ||
+           (code == "head_unreachable" && !each.value("remote", false));
+  });
   return is_stopped ? "may time out" : served_unless_silent(status);
 }
 
