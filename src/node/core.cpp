@@ -206,7 +206,6 @@ void node_core::cancel(call_id call) {
 
 void node_core::check_stop(call_id call, duration timeout) {
   has_shards() ? sequence_.check_stop(call, timeout) : stop_check_.begin(call, timeout);
-  links_.begin();
   needs_update_ = true;
 }
 
@@ -226,6 +225,7 @@ void node_core::update(node_facts facts, node_output& out) {
   peers_.take_replies(step);
   refuse_leaves(step);
   sequence_.begin_stages(step, {drain_, resize_, stop_check_});
+  if (stop_check_.has_new_call()) links_.begin();
   own_address_ = step.facts.self.at;
   relies_on_other_disks_ =
       !settings_.stores_objects && step.facts.replica.view.storage != replication::storage_mode::memory;

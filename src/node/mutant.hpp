@@ -48,6 +48,7 @@ enum class node_mutation : std::uint8_t {
   joins_with_unsaved_writes,  ///< a node joins a successor although that loses writes
   forces_before_lineage,      ///< a node forces a chain before its directory records that
   settles_without_log,        ///< a replica counts as complete while its state machine catches up
+  ignores_cut_links,          ///< a node may stop although two voters do not reach each other
   // The following ones belong to `./dev sim operations`.
   forgets_silent_nodes,     ///< a call takes a node for gone that has answered it, and has then been declared failed
   retry_forgets_offers,     ///< the retry of a leave does not wait for a silent node that has offered to the first call

@@ -14,6 +14,8 @@ class stop_check {
 public:
   void begin(call_id call, duration timeout) { checks_.push_back({call, timeout}); }
   [[nodiscard]] bool is_idle() const noexcept { return checks_.empty(); }
+  /// Since the last update.
+  [[nodiscard]] bool has_new_call() const noexcept { return !checks_.empty() && !checks_.back().until; }
   /// `stop_remark`: as in the node's status. `awaits_links`: it lacks the result of `voter_links` so far.
   void update(node_step& step, const std::string& stop_remark, bool awaits_links = false);
 

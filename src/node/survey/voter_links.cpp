@@ -6,6 +6,7 @@
 
 #include "node/diagnosis/replica_survey.hpp"
 #include "node/life_cycle/witnesses.hpp"
+#include "node/mutant.hpp"
 
 namespace artillery::detail {
 
@@ -59,7 +60,7 @@ void voter_links::start(node_step& step) {
   check open{node_ids(step.newest_view().voters)};
   std::erase_if(open.voters, [&](const node_id& each) { return !step.lives.is_present(each); });
   // Two voters need each other in any case.
-  if (open.voters.size() < 3) return cut_.clear();
+  if (open.voters.size() < 3 || mutant(node_mutation::ignores_cut_links)) return cut_.clear();
   // A change of the voters can list more of them than a question holds.
   open.voters.resize(std::min(open.voters.size(), witnesses::probed_max));
   for (const node_id& one : open.voters) {

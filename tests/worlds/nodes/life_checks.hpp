@@ -19,6 +19,7 @@ namespace artillery::sim {
 /// - N6: A lossy host never becomes the only replica.
 /// - N7: When a resize has settled, every copy of the log is complete.
 /// - N8: If no stream arrives, one replica soon goes on alone, also while datagrams are lost.
+/// - N9: While two voters do not reach each other, no node may be stopped.
 class life_checks {
 public:
   /// `loads`: one for each chain with the users' data.

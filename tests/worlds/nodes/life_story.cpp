@@ -135,7 +135,28 @@ void life_story::replace_hosts() {
     retire(machines_[i]);
     checks_.check_pauses(since);
   }
-  if (checks_.await_rest(3)) checks_.check_keys();
+  if (!checks_.await_rest(3)) return;
+  checks_.check_keys();
+  cut_link_of_voters();
+}
+
+void life_story::cut_link_of_voters() {
+  std::vector<machine*> voters = replicas_of(cluster_.checks());
+  machine& asking = any_of(voters);
+  const machine& one = any_of(voters);
+  std::erase(voters, &one);
+  const machine& other = any_of(voters);
+  cluster_.hosts().cut(one.index, other.index);
+  cluster_.hosts().cut(other.index, one.index);
+  world_.run_for(std::chrono::milliseconds{random_.between(600, 3'000)});  // calls share a recent result
+  const auto refusal = std::make_shared<std::optional<std::string>>();
+  asking.process->with_core([](detail::node_core& core, detail::call_id call) { core.check_stop(call, 2s); },
+                            [refusal](const detail::call_result& result) { *refusal = result.text; });
+  world_.run_until([&refusal] { return refusal->has_value(); }, 10s);
+  if (refusal->value_or("").empty())
+    cluster_.checks().fail("N9: " + asking.config.name + " does not refuse a stop while a link of the voters is cut");
+  cluster_.hosts().uncut(one.index, other.index);
+  cluster_.hosts().uncut(other.index, one.index);
 }
 
 void life_story::lose_packets() {

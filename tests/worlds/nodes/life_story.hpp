@@ -39,6 +39,7 @@ public:
 
 private:
   void replace_hosts();
+  void cut_link_of_voters();
   void lose_packets();
   void lose_streams();
   void stall_streams(const machine& at, std::uint32_t loss, duration length);
