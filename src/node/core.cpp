@@ -210,9 +210,10 @@ void node_core::check_stop(call_id call, duration timeout) {
 }
 
 void node_core::survey(call_id call) {
+  // All waiting calls complete together, so further tests of the links could keep them waiting for good.
+  if (!survey_.has_calls()) links_.begin();
   survey_.begin(call);
   remote_.begin();
-  links_.begin();
   needs_update_ = true;
 }
 

@@ -36,6 +36,7 @@ public:
   /// With `holds_calls`, no call is completed yet.
   void update(node_step& step, bool holds_calls = false);
 
+  [[nodiscard]] bool has_calls() const noexcept { return !calls_.empty(); }
   /// See `node_status::replicas`.
   [[nodiscard]] const std::vector<replica_figures>& figures() const noexcept { return figures_; }
 
