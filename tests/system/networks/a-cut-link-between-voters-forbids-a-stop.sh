@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Two of three voters lose the link between them, in an idle cluster. It goes on working, but only through the third
 # one. So `can-stop` refuses, and `status` names the link, until that is repaired.
+# shellcheck source=tests/system/networks/lab.sh disable=SC2317  # `within` calls the functions
 . "$(dirname "$0")/lab.sh"
 needs nft
 for i in 1 2 3; do host "h$i" "10.9.0.$i/24"; done

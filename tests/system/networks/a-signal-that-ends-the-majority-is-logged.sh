@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # An agent that no other one can replace does not wait. After SIGTERM, only its log can say what the cluster lacks.
+# shellcheck source=tests/system/networks/lab.sh disable=SC2317  # `within` calls the functions
 . "$(dirname "$0")/lab.sh"
 host h 10.9.0.1/24
 agents=()

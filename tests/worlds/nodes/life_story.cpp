@@ -142,6 +142,7 @@ void life_story::replace_hosts() {
 
 void life_story::cut_link_of_voters() {
   std::vector<machine*> voters = replicas_of(cluster_.checks());
+  if (voters.empty()) return;  // the placement table is not in a root
   machine& asking = any_of(voters);
   const machine& one = any_of(voters);
   std::erase(voters, &one);
