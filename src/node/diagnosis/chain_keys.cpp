@@ -99,8 +99,7 @@ std::string explain_missing_key(const replication::view& chain, const chain_live
 }
 
 std::string explain_refusals(const replication::view& chain, const chain_lives& lives) {
-  const auto missing = find_missing_key(chain, lives);
-  return missing && missing->is_apart ? explain(*missing, lives) : explain_strangers(lives);
+  return explain_absence_by_keys(chain, lives, {});
 }
 
 std::string explain_absence_by_keys(const replication::view& chain, const chain_lives& lives,

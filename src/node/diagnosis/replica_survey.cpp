@@ -53,12 +53,16 @@ void fill_survey_rows(std::vector<replica_figures>& rows, const std::map<node_id
 
 }  // namespace
 
-duration replica_survey::timeout_for(const std::vector<node_id>& asked, const node_facts& facts) {
+duration replica_survey::longest_round_trip(const std::vector<node_id>& asked, const node_facts& facts) {
   duration round_trip{};
   for (const membership::member& each : facts.members) {
     if (each.round_trip > round_trip && std::ranges::count(asked, each.id) != 0) round_trip = each.round_trip;
   }
-  return std::min(survey_timeout_min + 2 * round_trip, survey_timeout_max);
+  return round_trip;
+}
+
+duration replica_survey::timeout_for(const std::vector<node_id>& asked, const node_facts& facts) {
+  return std::min(survey_timeout_min + 2 * longest_round_trip(asked, facts), survey_timeout_max);
 }
 
 void replica_survey::on_event(const replication::event& what, time_point now) {

@@ -24,6 +24,7 @@ public:
   /// Surveys continue for this long after a sign of a slow machine.
   static constexpr duration watched_for = std::chrono::seconds{10};
 
+  [[nodiscard]] static duration longest_round_trip(const std::vector<node_id>& asked, const node_facts& facts);
   /// Returns how long a survey waits for these members.
   [[nodiscard]] static duration timeout_for(const std::vector<node_id>& asked, const node_facts& facts);
 

@@ -40,14 +40,6 @@ private:
   std::set<node_id> heard_;
 };
 
-duration longest_round_trip(const std::vector<node_id>& nodes, const node_facts& facts) {
-  duration longest{};
-  for (const membership::member& each : facts.members) {
-    if (std::ranges::count(nodes, each.id) != 0) longest = std::max(longest, each.round_trip);
-  }
-  return longest;
-}
-
 }  // namespace
 
 void voter_links::update(node_step& step) {
@@ -73,7 +65,7 @@ void voter_links::start(node_step& step) {
 
 void voter_links::ask(check& open, node_step& step) {
   // The way between two voters is hardly longer than that through this node.
-  const duration round_trip = longest_round_trip(open.voters, step.facts);
+  const duration round_trip = replica_survey::longest_round_trip(open.voters, step.facts);
   const duration probe_time = first_probe_time * (1 << open.rounds++) + 2 * round_trip;
   std::vector<node_id> asked = open.voters;
   std::erase(asked, step.settings.id);
